@@ -108,6 +108,7 @@ void CoreLoop::release_gathered() {
     return;
   }
   gathering_since_.reset();
+  tell_writes_of_room();
   for (Gathered& gathered : std::exchange(gathered_, {})) {
     if (auto* write = std::get_if<PendingWritePtr>(&gathered)) {
       writes_.submit(std::move(*write), now_);
@@ -504,10 +505,16 @@ void CoreLoop::tick() {
 void CoreLoop::mind_room() {
   // What a leader finds out takes the place of what it was told.
   room_.told(room_.of_majority(log_.core()));
-  std::string why = room_.why_refused(log_.core());
-  writes_.room_is(why.empty() ? Room::plenty : room_.of_majority(log_.core()), std::move(why));
+  tell_writes_of_room();
   state_.room_is(room_.own());
   member_keeper_.is_sound(self_.id, room_.own() < Room::little && !apply_trouble_.needs_state);
+}
+
+// Before each batch: what the status says of full disks holds for the next write.
+void CoreLoop::tell_writes_of_room() {
+  std::string why = room_.why_refused(log_.core());
+  const Room room = why.empty() ? Room::plenty : room_.of_majority(log_.core());
+  writes_.room_is(room, std::move(why));
 }
 
 // By its own log, if it was there when it happened.
@@ -706,6 +713,7 @@ void CoreLoop::on_status() {
     member_keeper_.begins_to_lead();
   }
   leadership_.on_status(status_, ports_.wall_unix_ms(), now_);
+  tell_writes_of_room();
   writes_.on_status(status_, now_);
   reads_.on_status(status_, now_);
   calls_.on_status(status_, now_);

@@ -160,6 +160,7 @@ class CoreLoop final : private RaftWorld {
   void heard_newcomer(const Hello& hello, HeardFrom whom);
   void redial();
   void mind_room();
+  void tell_writes_of_room();
   void look_for_removal();
   void was_removed();
   void on_standing(const raft::Member& from, const Removal& said);

@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <string_view>
 #include <vector>
 
 namespace parley::node {
@@ -62,6 +63,12 @@ bool RoomKeeper::is_full(const raft::Core& core, const raft::Member& member) con
   return core.role() == raft::Role::leader && heard != others_.end() && heard->second >= Room::little;
 }
 
+bool RoomKeeper::is_hearsay(const raft::Core& core) const {
+  return told_ >= Room::little && std::ranges::any_of(core.status().peers, [&](const raft::PeerStatus& peer) {
+           return peer.recently_active && !others_.contains(peer.member);
+         });
+}
+
 std::string RoomKeeper::why_refused(const raft::Core& core) const {
   if (core.role() != raft::Role::leader || of_majority(core) < Room::little) {
     return "";
@@ -72,12 +79,16 @@ std::string RoomKeeper::why_refused(const raft::Core& core) const {
       full.push_back(voter.id.value());
     }
   }
+  constexpr std::string_view kWhatNow = "What is there can be read; writes go on once there is room.";
+  if (is_hearsay(core)) {
+    return fmt::format("The disks of most nodes are full. {}", kWhatNow);
+  }
   if (full.empty()) {
     return "";
   }
-  return fmt::format("{} full. What is there can be read; writes go on once there is room.",
-                     full.size() == 1 ? fmt::format("The disk of node {} is", full.front())
-                                      : fmt::format("The disks of nodes {} are", fmt::join(full, ", ")));
+  return full.size() == 1
+             ? fmt::format("The disk of node {} is full. {}", full.front(), kWhatNow)
+             : fmt::format("The disks of nodes {} are full. {}", fmt::join(full, ", "), kWhatNow);
 }
 
 }  // namespace parley::node

@@ -33,6 +33,8 @@ class RoomKeeper {
 
  private:
   [[nodiscard]] Room of(const raft::Status& status, const raft::Member& member) const;
+  // The last leader said that disks are full, and this one has not heard yet whose.
+  [[nodiscard]] bool is_hearsay(const raft::Core& core) const;
 
   RoomSeen own_;
   std::map<raft::Member, Room> others_;

@@ -90,5 +90,14 @@ TEST_F(RoomKeeperTest, ANewLeaderBelievesTheLastOneUntilItHearsTheOthers) {
   EXPECT_EQ(keeper_.why_refused(*core_), "");
 }
 
+TEST_F(RoomKeeperTest, ANewLeaderThatHasRoomItselfBelievesItToo) {
+  keeper_.told(Room::none);
+  keeper_.begins_to_lead();
+  EXPECT_THAT(keeper_.why_refused(*core_), HasSubstr("The disks of most nodes are full"));
+  keeper_.heard(member(2), Room::none);
+  keeper_.heard(member(3), Room::none);
+  EXPECT_THAT(keeper_.why_refused(*core_), HasSubstr("The disks of nodes 2, 3 are full"));
+}
+
 }  // namespace
 }  // namespace parley::node::testing

@@ -303,6 +303,11 @@ TEST_F(FullDiskSuite, F01_AllAreFullThenThereIsRoomAgain) {
   for (const int node : cluster_.ids()) {
     disk(node).fill(kLeft_bytes);
   }
+  // Until each has looked at its disk, leadership goes on to the next, and news of the others comes late.
+  ASSERT_TRUE(wait_until([&] {
+    const auto status = cluster_.status(cluster_.wait_for_leader());
+    return status && std::ranges::all_of(status->nodes(), [](const auto& node) { return node.disk_full(); });
+  }));
   for (const int node : cluster_.ids()) {
     ASSERT_TRUE(wait_until([&] {
       const auto status = cluster_.status(node);
