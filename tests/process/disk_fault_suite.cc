@@ -5,6 +5,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <csignal>
 #include <string>
 #include <thread>
@@ -304,10 +305,11 @@ TEST_F(FullDiskSuite, F01_AllAreFullThenThereIsRoomAgain) {
     disk(node).fill(kLeft_bytes);
   }
   // Until each has looked at its disk, leadership goes on to the next, and news of the others comes late.
-  ASSERT_TRUE(wait_until([&] {
-    const auto status = cluster_.status(cluster_.wait_for_leader());
-    return status && std::ranges::all_of(status->nodes(), [](const auto& node) { return node.disk_full(); });
-  }));
+  const auto knows_of_all = [&](int node) {
+    const auto status = cluster_.status(node);
+    return status && std::ranges::all_of(status->nodes(), &v1::Node::disk_full);
+  };
+  ASSERT_TRUE(wait_until([&] { return std::ranges::any_of(cluster_.ids(), knows_of_all); }));
   for (const int node : cluster_.ids()) {
     ASSERT_TRUE(wait_until([&] {
       const auto status = cluster_.status(node);
