@@ -137,9 +137,14 @@ std::optional<Ledger::Place> Ledger::newest_committed_before(raft::Term term) co
 
 bool Ledger::is_on_majority(const raft::Configuration& configuration, raft::Index index,
                             raft::Term term) const {
+  const auto is_on = [&](const auto& disk) {
+    return disk.second.base > index || disk.second.term_at(index) == term;
+  };
+  // A true answer may still be on its way when the disk is wiped or put back.
   const auto has_it = [&](const raft::Member& voter) {
     const auto disk = disks_.find(voter);
-    return disk != disks_.end() && (disk->second.base > index || disk->second.term_at(index) == term);
+    const auto [first, end] = put_back_.equal_range(voter);
+    return (disk != disks_.end() && is_on(*disk)) || std::any_of(first, end, is_on);
   };
   const auto most = [&](const std::vector<raft::Member>& voters) {
     return 2 * static_cast<std::size_t>(std::ranges::count_if(voters, has_it)) > voters.size();

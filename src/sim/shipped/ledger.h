@@ -6,7 +6,6 @@
 #include <cstdint>
 #include <map>
 #include <optional>
-#include <set>
 #include <span>
 #include <string>
 #include <unordered_map>
@@ -36,7 +35,7 @@ class Ledger {
   // The same with an older copy of what it had: it must not count any more.
   void put_back(const raft::Member& member) {
     wiped(member.id);
-    put_back_.insert(member);
+    put_back_.emplace(member, disks_.at(member));
   }
 
   // It hands this to the network.
@@ -104,7 +103,7 @@ class Ledger {
   const raft::FlowConfig flow_;
   std::map<raft::Member, Disk> disks_;
   std::map<base::NodeId, raft::Member> newest_;  // whose log is on the node's disk
-  std::set<raft::Member> put_back_;
+  std::multimap<raft::Member, Disk> put_back_;   // with what it had until then
   std::map<raft::Member, std::vector<raft::StorageBatch>> cut_short_;
   std::map<std::pair<raft::Member, raft::Term>, raft::Member> votes_;
   std::map<std::pair<raft::Index, raft::Term>, raft::Configuration> brought_;  // where they are in a log
