@@ -306,8 +306,9 @@ DiskResult<bool> Log::State::delete_covered() {
     return removed.error().may_pass() ? DiskResult<bool>(false) : std::unexpected(removed.error());
   }
   {
+    decltype(segments)::node_type gone;  // closing the file frees its blocks: nobody is to wait for that
     const std::scoped_lock guard(mutex);
-    segments.erase(number);
+    gone = segments.extract(number);
   }
   deletion_is_unsynced = true;
   if (auto synced = sync_deletion(); !synced) return std::unexpected(synced.error());
