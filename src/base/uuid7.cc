@@ -39,6 +39,7 @@ std::expected<RequestId, std::string> parse_request_id(std::string_view text) {
     return std::unexpected("a request_id is a UUIDv7 of 36 characters, not " + std::to_string(text.size()));
   }
   std::string digits;
+  digits.reserve(kTextChars);
   for (std::size_t i = 0; i < text.size(); ++i) {
     if (is_dash_place(i) != (text[i] == '-')) {
       return std::unexpected("a request_id is a UUIDv7 written 8-4-4-4-12");
@@ -62,10 +63,15 @@ std::expected<RequestId, std::string> parse_request_id(std::string_view text) {
 }
 
 std::string to_string(const RequestId& id) {
-  const std::string digits =
-      to_hex(std::string_view(reinterpret_cast<const char*>(id.bytes.data()), id.bytes.size()));
-  return digits.substr(0, 8) + "-" + digits.substr(8, 4) + "-" + digits.substr(12, 4) + "-" +
-         digits.substr(16, 4) + "-" + digits.substr(20);
+  constexpr std::string_view kHex = "0123456789abcdef";
+  constexpr std::array<std::uint8_t, 16> kPlaces = {0,  2,  4,  6,  9,  11, 14, 16,
+                                                    19, 21, 24, 26, 28, 30, 32, 34};
+  std::string text(kTextChars, '-');
+  for (std::size_t i = 0; i < id.bytes.size(); ++i) {
+    text[kPlaces[i]] = kHex[id.bytes[i] >> 4U];
+    text[kPlaces[i] + 1U] = kHex[id.bytes[i] & 0x0fU];
+  }
+  return text;
 }
 
 }  // namespace parley::base

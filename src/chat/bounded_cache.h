@@ -2,8 +2,8 @@
 // most 2 × `limit` entries stay and what is used stays. Only ever a copy of rows: cleared after a rollback.
 #pragma once
 
+#include <boost/unordered/unordered_flat_map.hpp>
 #include <cstddef>
-#include <unordered_map>
 #include <utility>
 
 namespace parley::chat {
@@ -45,8 +45,8 @@ class BoundedCache {
 
  private:
   std::size_t limit_;
-  std::unordered_map<Key, Value, Hash> young_;
-  std::unordered_map<Key, Value, Hash> old_;
+  boost::unordered_flat_map<Key, Value, Hash> young_;
+  boost::unordered_flat_map<Key, Value, Hash> old_;
 };
 
 }  // namespace parley::chat

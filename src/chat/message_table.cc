@@ -69,11 +69,9 @@ void ConversationTable::erase(ConversationId id, const Pair& pair) {
   }
 }
 
-MessageTable::MessageTable(SQLite::Database& db, NextRow& next_row)
-    : next_row_(next_row),
-      insert_(db,
-              "INSERT INTO message (id, conversation, lane, sender, sent_at_unix_ms, request_id, body) "
-              "VALUES (?, ?, ?, ?, ?, ?, ?)"),
+MessageTable::MessageTable(SQLite::Database& db, RowHints& hints)
+    : hints_(hints),
+      behind_(db, hints, CountedTable::message, "message"),
       move_(db, "UPDATE message SET lane = ? WHERE id = ?"),
       erase_(db, "DELETE FROM message WHERE id = ?"),
       place_(db, "SELECT id, conversation, lane FROM message WHERE id = ?"),
@@ -110,42 +108,45 @@ MessageRow read_message(const Run& run) {
 
 }  // namespace
 
-void MessageTable::insert(const MessageRow& row) {
-  insert_with_hint(next_row_, CountedTable::message, insert_, row.place.id, row.place.conversation,
-                   row.place.lane, row.sender, row.sent_at_unix_ms, blob_of(row.request_id.bytes), row.body);
+void MessageTable::insert(MessageRow row) {
+  behind_.add(std::move(row));
+  if (behind_.is_full()) {
+    behind_.write();
+  }
 }
 
 void MessageTable::move(const MessagePlace& from, Lane lane) {
   const auto id = static_cast<std::int64_t>(from.id.value());
   const std::uint64_t change = RowHash::hash_of_lane(id, lane) - RowHash::hash_of_lane(id, from.lane);
-  run_with_hint(next_row_, {.table = CountedTable::message, .change = change}, move_, lane, from.id);
+  Run run(on_all(move_), lane, from.id);
+  finish_with_hints(run, hints_, {.table = CountedTable::message, .changes = {&change, 1}});
 }
 
-void MessageTable::erase(MessageId id) { Run(erase_, id).finish(); }
+void MessageTable::erase(MessageId id) { Run(on_all(erase_), id).finish(); }
 
 std::optional<MessagePlace> MessageTable::place(MessageId id) {
-  Run run(place_, id);
+  Run run(on_all(place_), id);
   return run.step() ? std::optional(read_place(run)) : std::nullopt;
 }
 
 std::optional<MessageRow> MessageTable::find(MessageId id) {
-  Run run(find_, id);
+  Run run(on_all(find_), id);
   return run.step() ? std::optional(read_message(run)) : std::nullopt;
 }
 
 std::optional<MessageId> MessageTable::first_above(ConversationId conversation, Lane lane, MessageId than) {
-  Run run(first_above_, conversation, lane, than);
+  Run run(on_all(first_above_), conversation, lane, than);
   return run.step() ? std::optional(run.id<MessageId>(0)) : std::nullopt;
 }
 
 std::optional<MessageId> MessageTable::last_below(ConversationId conversation, Lane lane, MessageId than) {
-  Run run(last_below_, conversation, lane, than);
+  Run run(on_all(last_below_), conversation, lane, than);
   return run.step() ? std::optional(run.id<MessageId>(0)) : std::nullopt;
 }
 
 std::vector<MessageId> MessageTable::first_of(ConversationId conversation, Lane lane, std::size_t limit) {
   std::vector<MessageId> ids;
-  Run run(first_of_, conversation, lane, static_cast<std::int64_t>(limit));
+  Run run(on_all(first_of_), conversation, lane, static_cast<std::int64_t>(limit));
   while (run.step()) {
     ids.push_back(run.id<MessageId>(0));
   }
@@ -153,13 +154,13 @@ std::vector<MessageId> MessageTable::first_of(ConversationId conversation, Lane 
 }
 
 std::int64_t MessageTable::count(ConversationId conversation, Lane lane) {
-  Run run(count_, conversation, lane);
+  Run run(on_all(count_), conversation, lane);
   return run.step() ? run.integer(0) : 0;
 }
 
 std::vector<MessageRow> MessageTable::between(Position after, Position until, std::size_t limit) {
   std::vector<MessageRow> rows;
-  Run run(between_, after, until, static_cast<std::int64_t>(limit));
+  Run run(on_all(between_), after, until, static_cast<std::int64_t>(limit));
   while (run.step()) {
     rows.push_back(read_message(run));
   }

@@ -1,15 +1,17 @@
 // Private to chat: conversations with their members, and messages.
 #pragma once
 
+#include <functional>
 #include <limits>
 #include <optional>
 #include <string>
+#include <tuple>
 #include <vector>
 
 #include "base/uuid7.h"
 #include "chat/bounded_cache.h"
 #include "chat/lanes.h"
-#include "chat/row_hash.h"
+#include "chat/rows_behind.h"
 #include "chat/sqlite.h"
 #include "chat/types.h"
 
@@ -67,13 +69,22 @@ struct MessageRow {
   std::int64_t sent_at_unix_ms = 0;
   base::RequestId request_id;
   std::string body;
+
+  [[nodiscard]] auto columns() const {
+    return std::make_tuple(place.id, place.conversation, place.lane, sender, sent_at_unix_ms,
+                           blob_of(request_id.bytes), std::cref(body));
+  }
 };
 
 class MessageTable {
  public:
-  MessageTable(SQLite::Database& db, NextRow& next_row);
+  MessageTable(SQLite::Database& db, RowHints& hints);
 
-  void insert(const MessageRow& row);
+  void write_behind() { behind_.write(); }
+  [[nodiscard]] std::uint64_t hash_behind() const { return behind_.hash(); }
+  void forget_cached() { behind_.drop(); }
+
+  void insert(MessageRow row);
   void move(const MessagePlace& from, Lane lane);
   void erase(MessageId id);
 
@@ -88,8 +99,14 @@ class MessageTable {
   [[nodiscard]] std::vector<MessageRow> between(Position after, Position until, std::size_t limit);
 
  private:
-  NextRow& next_row_;
-  Prepared insert_;
+  // Every statement is run through this, and so sees all rows.
+  [[nodiscard]] Prepared& on_all(Prepared& statement) {
+    behind_.write();
+    return statement;
+  }
+
+  RowHints& hints_;
+  RowsBehind<MessageRow> behind_;
   Prepared move_;
   Prepared erase_;
   Prepared place_;

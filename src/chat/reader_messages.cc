@@ -69,12 +69,12 @@ Page<Message> take_page(Store& store, LaneMerge& merge, AccountId caller, std::s
       page.next_page_token = make_page_token(scope, cursor);
       return page;
     }
-    const auto row = store.messages.find(merge.take());
+    auto row = store.messages.find(merge.take());
     if (!row) {
       throw_damaged("an index entry without its message");
     }
-    page.items.push_back(to_message(store, *row, caller));
     size_bytes += kMessageOverheadBytes + row->body.size();
+    page.items.push_back(to_message(store, *std::move(row), caller));
   }
   return page;
 }

@@ -121,6 +121,7 @@ std::string details_of(const Command& command, const CommandResult& result) {
   if (std::holds_alternative<CreateAccount>(command) || std::holds_alternative<LogIn>(command)) {
     base::append_le(details, as_unsigned(result.session_expires_at_unix_ms - base::kSessionLifetime_ms));
   } else if (std::holds_alternative<SendMessage>(command)) {
+    details.reserve(3 * sizeof(std::uint64_t));
     base::append_le(details, result.message.conversation.value());
     base::append_le(details, result.message.recipient.value());
     base::append_le(details, as_unsigned(result.message.sent_at_unix_ms));
@@ -157,8 +158,8 @@ CommandResult rebuild(const Command& command, const StoredResult& stored, Accoun
   return result;
 }
 
-ResultTable::ResultTable(SQLite::Database& db, NextRow& next_row)
-    : next_row_(next_row),
+ResultTable::ResultTable(SQLite::Database& db, RowHints& hints)
+    : behind_(db, hints, CountedTable::result, "result"),
       find_(db,
             "SELECT owner, position, cluster_time_ms, digest, verdict, session, details FROM result "
             "WHERE request_id = ? AND owner = ?"),
@@ -166,14 +167,14 @@ ResultTable::ResultTable(SQLite::Database& db, NextRow& next_row)
                      "SELECT owner, position, cluster_time_ms, digest, verdict, session, details FROM result "
                      "WHERE request_id = ?1 AND (owner = ?2 OR session = ?3) "
                      "ORDER BY owner = ?2 DESC, owner LIMIT 1"),
-      insert_(db,
-              "INSERT INTO result (request_id, owner, position, cluster_time_ms, digest, verdict, session, "
-              "details) VALUES (?, ?, ?, ?, ?, ?, ?, ?)"),
+      highest_(db, "SELECT request_id FROM result ORDER BY request_id DESC LIMIT 1"),
       erase_(db, "DELETE FROM result WHERE request_id = ? AND owner = ?"),
       lowest_(db,
               "SELECT request_id, owner, cluster_time_ms FROM result ORDER BY request_id, owner LIMIT ?") {}
 
 namespace {
+
+std::size_t tail_of(const base::RequestId& id) { return std::size_t{id.bytes[14]} << 8U | id.bytes[15]; }
 
 StoredResult read_result(const Run& run) {
   StoredResult row;
@@ -189,26 +190,68 @@ StoredResult read_result(const Run& run) {
 
 }  // namespace
 
-void ResultTable::forget_cached() { lowest_known_ = false; }
+void ResultTable::write_behind() {
+  if (!lowest_behind_) {
+    return;
+  }
+  for (const Row& row : behind_.rows()) {
+    highest_written_ = std::max(highest_written(), row.id);
+  }
+  behind_.write();
+  tails_behind_.reset();
+  lowest_behind_.reset();
+}
 
+void ResultTable::forget_cached() {
+  behind_.drop();
+  tails_behind_.reset();
+  lowest_behind_.reset();
+  highest_written_.reset();
+  lowest_known_ = false;
+}
+
+const base::RequestId& ResultTable::highest_written() {
+  if (!highest_written_) {
+    Run run(highest_);
+    highest_written_ = run.step() ? base::RequestId{.bytes = run.array<decltype(base::RequestId::bytes)>(0)}
+                                  : base::RequestId{};
+  }
+  return *highest_written_;
+}
+
+// Ids begin with their time: a new one is mostly above all that SQLite has, which then is not asked.
 std::optional<StoredResult> ResultTable::find(const base::RequestId& id, ResultOwner owner) {
+  if (tails_behind_.test(tail_of(id))) {
+    for (const Row& row : behind_.rows()) {
+      if (row.id == id && row.stored.owner == owner) {
+        return row.stored;
+      }
+    }
+  }
+  if (id > highest_written()) {
+    return std::nullopt;
+  }
   Run run(find_, blob_of(id.bytes), owner.key);
   return run.step() ? std::optional(read_result(run)) : std::nullopt;
 }
 
 std::optional<StoredResult> ResultTable::find_matching(const base::RequestId& id, ResultOwner owner,
                                                        const SessionMark& session) {
+  write_behind();
   Run run(find_matching_, blob_of(id.bytes), owner.key, blob_of(session));
   return run.step() ? std::optional(read_result(run)) : std::nullopt;
 }
 
-void ResultTable::insert(const base::RequestId& id, const StoredResult& row) {
-  insert_with_hint(next_row_, CountedTable::result, insert_, blob_of(id.bytes), row.owner.key, row.position,
-                   row.cluster_time_ms, row.digest, static_cast<int>(row.verdict), blob_of(row.session),
-                   Blob{row.details});
+void ResultTable::insert(const base::RequestId& id, StoredResult row) {
   if (lowest_known_ && (!lowest_key_ || id < lowest_key_->id ||
                         (id == lowest_key_->id && row.owner.key < lowest_key_->owner.key))) {
     lowest_key_ = Key{.id = id, .owner = row.owner, .cluster_time_ms = row.cluster_time_ms};
+  }
+  tails_behind_.set(tail_of(id));
+  lowest_behind_ = std::min(lowest_behind_.value_or(id), id);
+  behind_.add({.id = id, .stored = std::move(row)});
+  if (behind_.is_full()) {
+    write_behind();
   }
 }
 
@@ -217,7 +260,18 @@ void ResultTable::erase(const Key& key) {
   Run(erase_, blob_of(key.id.bytes), key.owner.key).finish();
 }
 
+// A full table forgets an old one for each new one: those behind stay there, unless they are among the
+// lowest.
 std::vector<ResultTable::Key> ResultTable::lowest(std::size_t limit) {
+  std::vector<Key> keys = lowest_written(limit);
+  if (lowest_behind_ && limit > 0 && (keys.size() < limit || keys.back().id >= *lowest_behind_)) {
+    write_behind();
+    keys = lowest_written(limit);
+  }
+  return keys;
+}
+
+std::vector<ResultTable::Key> ResultTable::lowest_written(std::size_t limit) {
   std::vector<Key> keys;
   Run run(lowest_, static_cast<std::int64_t>(limit));
   while (run.step()) {

@@ -7,7 +7,7 @@
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
-#include <optional>
+#include <span>
 #include <string_view>
 
 #include "base/little_endian.h"
@@ -109,26 +109,18 @@ template <class... Values>
   return hash.value();
 }
 
-// What the next change of a row does to the sum, where whoever makes it has said so: to have SQLite decode
-// the row again would cost 7 % of a send, and 30 % of marking a message read. The row keeps its key.
-struct RowHint {
-  CountedTable table;
-  std::uint64_t change;
+// What the next changes of rows do to the sum, where whoever makes them has said so: to have SQLite decode a
+// row again would cost 7 % of a send, and 30 % of marking a message read. A row keeps its key.
+struct RowHints {
+  CountedTable table = CountedTable::state;
+  std::span<const std::uint64_t> changes;
 };
-using NextRow = std::optional<RowHint>;
 
-// Runs a statement that changes this one row.
-template <class... Values>
-void run_with_hint(NextRow& next, const RowHint& hint, Prepared& statement, const Values&... values) {
-  next = hint;
-  Run(statement, values...).finish();
-  next.reset();
-}
-
-// Runs an INSERT whose values are all columns of the table, in their order.
-template <class... Values>
-void insert_with_hint(NextRow& next, CountedTable table, Prepared& insert, const Values&... values) {
-  run_with_hint(next, {.table = table, .change = hash_of_row(table, values...)}, insert, values...);
+// Runs a statement that changes these rows, in this order. Where it throws, the rollback forgets the hints.
+inline void finish_with_hints(Run& run, RowHints& next, const RowHints& hints) {
+  next = hints;
+  run.finish();
+  next = {};
 }
 
 }  // namespace parley::chat

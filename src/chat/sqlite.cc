@@ -83,6 +83,8 @@ void choose_checkpoints(SQLite::Database& db) {
 
 }  // namespace
 
+void stop_counting_sqlite_memory() { sqlite3_config(SQLITE_CONFIG_MEMSTATUS, 0); }
+
 void throw_damaged(std::string what) {
   throw StateFailure{{.what = "damaged state: " + std::move(what), .is_damaged = true}};
 }
@@ -131,6 +133,7 @@ std::unique_ptr<SQLite::Database> open_for_reading(const StateOptions& options) 
   auto db = std::make_unique<SQLite::Database>(options.path, kOneThread | SQLite::OPEN_READONLY,
                                                kBusyTimeout_ms, checked_vfs(options));
   configure(*db);
+  db->exec("PRAGMA cache_size = -8192");  // each commit empties it
   db->exec("PRAGMA query_only = ON");
   return db;
 }

@@ -15,6 +15,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 
 #include "base/strong_id.h"
 #include "chat/state_machine.h"
@@ -49,7 +50,7 @@ void remove_file(const StateOptions& options);
 
 class Prepared {
  public:
-  Prepared(SQLite::Database& db, const char* sql) : db_(db), sql_(sql) {}
+  Prepared(SQLite::Database& db, std::string sql) : db_(db), sql_(std::move(sql)) {}
   [[nodiscard]] SQLite::Statement& get() {
     if (!statement_) {
       statement_.emplace(db_, sql_);
@@ -59,7 +60,7 @@ class Prepared {
 
  private:
   SQLite::Database& db_;
-  const char* sql_;
+  std::string sql_;
   std::optional<SQLite::Statement> statement_;
 };
 
@@ -76,13 +77,16 @@ class Run {
  public:
   template <class... Values>
   explicit Run(Prepared& prepared, const Values&... values) : statement_(prepared.get()) {
-    int index = 0;
-    (bind(++index, values), ...);
+    bind_next(values...);
   }
   Run(const Run&) = delete;
   Run& operator=(const Run&) = delete;
   ~Run() { statement_.tryReset(); }
 
+  template <class... Values>
+  void bind_next(const Values&... values) {
+    (bind(++bound_, values), ...);
+  }
   // Whether there is a (further) row.
   [[nodiscard]] bool step() { return statement_.executeStep(); }
   // For a statement without rows.
@@ -126,6 +130,7 @@ class Run {
   }
 
   SQLite::Statement& statement_;
+  int bound_ = 0;
 };
 
 }  // namespace parley::chat

@@ -67,7 +67,7 @@ class ChangingRow {
 
 }  // namespace
 
-StateHasher::StateHasher(SQLite::Database& db, NextRow& next_row) : db_(db), next_row_(next_row) {
+StateHasher::StateHasher(SQLite::Database& db, RowHints& hints) : db_(db), hints_(hints) {
   sqlite3_preupdate_hook(
       db_.getHandle(),
       [](void* self, sqlite3*, int operation, const char*, const char* table, sqlite3_int64, sqlite3_int64) {
@@ -79,7 +79,7 @@ StateHasher::StateHasher(SQLite::Database& db, NextRow& next_row) : db_(db), nex
 StateHasher::~StateHasher() { sqlite3_preupdate_hook(db_.getHandle(), nullptr, nullptr); }
 
 void StateHasher::begin_with(const StateRow& row, const StoredHash& stored) {
-  next_row_.reset();
+  hints_ = {};
   walk_.reset();
   noted_.clear();  // what was rolled back is applied again
   // An older program moves the position on and leaves the hash where it was.
@@ -127,13 +127,13 @@ void StateHasher::note(const StateRow& row) {
 }
 
 void StateHasher::on_change(int operation, const char* name) {
-  const NextRow hint = std::exchange(next_row_, std::nullopt);
   const auto table = walked_table(name);
   if (!table) {
     return;
   }
-  if (hint && hint->table == *table) {
-    count(*table, true, hint->change);
+  if (hints_.table == *table && !hints_.changes.empty()) {
+    count(*table, true, hints_.changes.front());
+    hints_.changes = hints_.changes.subspan(1);
     return;
   }
   if (operation != SQLITE_INSERT) {

@@ -19,8 +19,8 @@ namespace parley::chat {
 
 class StateHasher {
  public:
-  // `next_row` is where the tables leave their hints.
-  StateHasher(SQLite::Database& db, NextRow& next_row);
+  // `hints` is where the tables leave theirs.
+  StateHasher(SQLite::Database& db, RowHints& hints);
   StateHasher(const StateHasher&) = delete;
   StateHasher& operator=(const StateHasher&) = delete;
   ~StateHasher();
@@ -41,7 +41,7 @@ class StateHasher {
   void count(CountedTable table, bool is_new, std::optional<std::uint64_t> change);
 
   SQLite::Database& db_;
-  NextRow& next_row_;
+  RowHints& hints_;
   bool is_known_ = false;
   std::uint64_t sum_ = 0;
   std::optional<RowWalk> walk_;

@@ -38,7 +38,7 @@ struct StateMachine::State {
         db(std::move(opened)),
         limits(with),
         store(*db, kWriterCacheRows),
-        hasher(*db, store.next_row) {
+        hasher(*db, store.hints) {
     sqlite3_wal_hook(
         db->getHandle(),
         [](void* self, sqlite3*, const char*, int frames) {
@@ -173,6 +173,7 @@ struct StateMachine::State {
       return;
     }
     begin();
+    store.write_behind();
     store.state_rows.store(store.row, hasher.of(store.row).value_or(StateHash{}));
     db->exec("COMMIT");
     in_transaction = false;
@@ -199,8 +200,11 @@ struct StateMachine::State {
     return true;
   }
 
-  // False: there is no thread to be had.
+  // SQLite 3.40 corrupts a file whose WAL is begun anew while a checkpoint of another connection starts. Only
+  // a WAL that has nothing left to move is begun anew: so a move needs frames left, and is the only
+  // checkpoint. False: there is no thread to be had.
   bool begin_move() {
+    base::ensure(!moving && wal_frames > checkpointed_frames, "a WAL cannot begin anew under a move");
     try {
       moving = Moving{.position = store.row.applied,
                       .frames = wal_frames,
@@ -341,10 +345,9 @@ StateResult<Applied> StateMachine::apply(Position position, const Stamp& stamp, 
   return state_->guarded([&] {
     state_->advance(position, &stamp);
     Turn turn(state_->store, state_->limits, position);
-    Applied applied;
-    applied.result = turn.run(*decoded);
-    applied.events = turn.take_events();
+    Applied applied{.result = turn.run(*decoded), .events = turn.take_events()};
     if (std::holds_alternative<CompareStates>(*decoded)) {
+      state_->store.write_behind();
       state_->hasher.note(state_->store.row);
     }
     return applied;
@@ -423,7 +426,13 @@ bool StateMachine::is_damaged() const {
 }
 void StateMachine::drop_copy() { state_->copy.reset(); }
 
-std::optional<StateHash> StateMachine::hash() const { return state_->hasher.of(state_->store.row); }
+std::optional<StateHash> StateMachine::hash() const {
+  auto hash = state_->hasher.of(state_->store.row);
+  if (hash) {
+    hash->value += state_->store.hash_behind();
+  }
+  return hash;
+}
 
 StateResult<Recount> StateMachine::recount_some(int max_rows) {
   return state_->guarded([&] { return state_->hasher.recount(max_rows); });
@@ -436,6 +445,7 @@ StateResult<void> StateMachine::give_up() {
   return state_->guarded([&] {
     State& state = *state_;
     state.begin();
+    state.store.write_behind();
     state.store.state_rows.store(state.store.row, {.version = kGivenUp});
     state.db->exec("COMMIT");
     state.in_transaction = false;

@@ -1,7 +1,7 @@
 // StateMachine: the chat's replicated state in one SQLite file (docs/state-machine.md). Deterministic: state
 // and command alone decide, no clock, nothing random. Executes at once inside an open transaction; commits
 // lazily, the applied position in the same transaction as the rows. Owned by: the node. All calls: the apply
-// thread alone (it holds the one connection that writes and checkpoints).
+// thread alone (it holds the one connection that changes rows).
 #pragma once
 
 #include <cstdint>
@@ -68,6 +68,9 @@ struct CountedState {
   StateHash counted;  // what the rows are; another one: somebody changed them, and no entry did
   bool operator==(const CountedState&) const = default;
 };
+
+// For a program, before it opens any state: the count takes a lock of all threads with each allocation.
+void stop_counting_sqlite_memory();
 
 class StateMachine {
  public:

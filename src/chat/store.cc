@@ -1,18 +1,19 @@
 #include "chat/store.h"
 
 #include <algorithm>
+#include <utility>
 
 namespace parley::chat {
 namespace {
 
 std::string name_of(Store& store, AccountId id) {
-  const auto row = store.accounts.find(id);
-  return row ? row->name : std::string();
+  auto row = store.accounts.find(id);
+  return row ? std::move(row->name) : std::string();
 }
 
 }  // namespace
 
-Message to_message(Store& store, const MessageRow& row, AccountId viewer) {
+Message to_message(Store& store, MessageRow row, AccountId viewer) {
   const auto pair = store.conversations.members(row.place.conversation);
   if (!pair) {
     throw_damaged("message " + std::to_string(row.place.id.value()) + " has no conversation");
@@ -24,7 +25,7 @@ Message to_message(Store& store, const MessageRow& row, AccountId viewer) {
   message.recipient = recipient_in(*pair, row.place.lane);
   message.sender_name = name_of(store, message.sender);
   message.recipient_name = name_of(store, message.recipient);
-  message.body = row.body;
+  message.body = std::move(row.body);
   message.sent_at_unix_ms = row.sent_at_unix_ms;
   message.read = (row.place.lane & kLaneRead) != 0;
   if (viewer.is_none() || viewer == row.sender) {

@@ -24,8 +24,8 @@ struct Store {
         accounts(db, cache_limit),
         sessions(db, cache_limit),
         conversations(db, cache_limit),
-        messages(db, next_row),
-        results(db, next_row),
+        messages(db, hints),
+        results(db, hints),
         events(db),
         nodes(db) {}
 
@@ -34,16 +34,24 @@ struct Store {
     accounts.forget_cached();
     sessions.forget_cached();
     conversations.forget_cached();
+    messages.forget_cached();
     results.forget_cached();
     row = state_rows.load();
   }
+
+  // chat/rows_behind.h
+  void write_behind() {
+    messages.write_behind();
+    results.write_behind();
+  }
+  [[nodiscard]] std::uint64_t hash_behind() const { return messages.hash_behind() + results.hash_behind(); }
 
   [[nodiscard]] bool is_alive(AccountId id) {
     const auto account = accounts.find(id);
     return account && account->alive;
   }
 
-  NextRow next_row;
+  RowHints hints;
   StateRowTable state_rows;
   AccountTable accounts;
   SessionTable sessions;
@@ -56,7 +64,7 @@ struct Store {
 };
 
 // The whole message as `viewer` sees it (request_id only to its author; none: kept for the event).
-[[nodiscard]] Message to_message(Store& store, const MessageRow& row, AccountId viewer);
+[[nodiscard]] Message to_message(Store& store, MessageRow row, AccountId viewer);
 
 // Inside the window of new request ids.
 [[nodiscard]] std::int64_t server_time_unix_ms(const StateRow& row);

@@ -24,15 +24,11 @@ CommandResult Turn::apply(const SendMessage& command) {
                  .sent_at_unix_ms = wall_unix_ms(),
                  .request_id = command.request.id,
                  .body = command.body};
-  store_.messages.insert(row);
-
   CommandResult result = done(sender);
   result.message = to_message(store_, row, sender);
-  std::vector<AccountId> audience{sender};
-  if (!pair.is_self()) {
-    audience.push_back(recipient->id);
-  }
-  emit(std::move(audience), sender, &command.request, MessageSent{result.message});
+  store_.messages.insert(std::move(row));
+  emit(pair.is_self() ? std::vector{sender} : std::vector{sender, recipient->id}, sender, &command.request,
+       MessageSent{result.message});
   return result;
 }
 

@@ -3,6 +3,7 @@
 #include <utf8proc.h>
 
 #include <algorithm>
+#include <cstring>
 #include <limits>
 #include <unordered_set>
 #include <utility>
@@ -124,9 +125,17 @@ bool is_utf8(std::string_view text) {
   const auto* at = reinterpret_cast<const utf8proc_uint8_t*>(text.data());
   auto left_bytes = static_cast<utf8proc_ssize_t>(text.size());
   while (left_bytes > 0) {
-    if (*at < 0x80) {  // most text is ASCII, and every node checks every body again
-      ++at;
-      --left_bytes;
+    // Most text is ASCII, and every node checks every body again.
+    constexpr utf8proc_ssize_t kWordBytes = sizeof(std::uint64_t);
+    constexpr std::uint64_t kHighBits = 0x8080'8080'8080'8080;
+    if (*at < 0x80) {
+      std::uint64_t word = kHighBits;
+      if (left_bytes >= kWordBytes) {
+        std::memcpy(&word, at, sizeof word);
+      }
+      const utf8proc_ssize_t plain_bytes = (word & kHighBits) == 0 ? kWordBytes : 1;
+      at += plain_bytes;
+      left_bytes -= plain_bytes;
       continue;
     }
     utf8proc_int32_t code_point = 0;

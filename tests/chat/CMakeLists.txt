@@ -7,7 +7,7 @@ parley_test(chat_test
     session_model_test.cc sweep_test.cc text_test.cc
   DEPENDS chat_world rapidcheck)
 parley_test(chat_state_test
-  SOURCES checked_disk_test.cc state_copy_test.cc state_hash_test.cc state_inspection_test.cc
+  SOURCES checked_disk_test.cc rows_behind_test.cc state_copy_test.cc state_hash_test.cc state_inspection_test.cc
   DEPENDS chat_world)
 # A test reads the statements that the source has.
 set_property(SOURCE budget_test.cc APPEND PROPERTY COMPILE_DEFINITIONS "PARLEY_SOURCES=\"${PROJECT_SOURCE_DIR}/src\"")

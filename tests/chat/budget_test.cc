@@ -83,14 +83,33 @@ TEST(Budget, ASendWritesThreeBTrees) {
   const User ada = world.create("ada");
   const User bob = world.create("bob");
   (void)world.send(ada, bob);
-  listener.start();
-  (void)world.send(bob, ada);
-  listener.stop();
-  EXPECT_EQ(writes_of(world, listener.statements), 3) << "message, its index, result";
-  listener.start();
+  ASSERT_TRUE(world.machine().commit());
+  const auto writes_of_send = [&](const User& from, const User& to) {
+    listener.start();
+    (void)world.send(from, to);
+    EXPECT_TRUE(world.machine().commit());
+    listener.stop();
+    std::erase_if(listener.statements,
+                  [](const std::string& sql) { return sql.starts_with("UPDATE state"); });
+    return writes_of(world, listener.statements);
+  };
+  EXPECT_EQ(writes_of_send(bob, ada), 3) << "message, its index, result";
+  EXPECT_EQ(writes_of_send(ada, ada), 3 + 2) << "the first: conversation and member, too";
+}
+
+TEST(Budget, SendsAreDecidedFromMemoryAndWrittenTogether) {
+  StatementListener listener;
+  World world;
+  const User ada = world.create("ada");
   (void)world.send(ada, ada);
+  ASSERT_TRUE(world.machine().commit());
+  listener.start();
+  for (int i = 0; i < 512; ++i) {
+    ++world.stamp().wall_unix_ms;
+    (void)world.send(ada, ada);
+  }
   listener.stop();
-  EXPECT_EQ(writes_of(world, listener.statements), 3 + 2) << "the first: conversation and member, too";
+  EXPECT_EQ(listener.statements.size(), 1 + 2 * 512 / 32) << "BEGIN; messages and results";
 }
 
 TEST(Budget, ARenewalMovesOneRowAndOneTooSoonWritesNothing) {
@@ -241,6 +260,7 @@ Asker live_through_everything(World& world) {
   EXPECT_TRUE(world.machine().commit().has_value());
   world.crash_and_open();
   (void)world.send(ada, bob);
+  (void)world.apply_again(2);
   while (world.machine().recount_some(10) == Recount::under_way) {
   }
   return {
@@ -255,6 +275,7 @@ const std::map<std::string, const char*> kFromTheBeginning = {
      "as many as one sweep may end"},
     {"SELECT request_id, owner, cluster_time_ms FROM result ORDER BY request_id, owner LIMIT ?",
      "as many as one command may forget"},
+    {"SELECT request_id FROM result ORDER BY request_id DESC LIMIT 1", "the highest"},
     {"SELECT id, incarnation, peer_address, client_address, http_address FROM node ORDER BY id",
      "a row for each node"},
 };
@@ -262,7 +283,10 @@ constexpr const char* kSortsTheRowsOfOneRequest = "ORDER BY owner = ?2 DESC, own
 
 // Taken from the source, so that none can be forgotten: each is run here, and its plan looked at.
 TEST(Budget, EveryStatementIsRunAndFindsItsRowsByAnIndex) {
-  const std::set<std::string> written = statements_in_the_source();
+  // Those of RowsBehind are put together, and look for no row.
+  const auto is_behind = [](const std::string& sql) { return sql.starts_with("INSERT OR FAIL"); };
+  std::set<std::string> written = statements_in_the_source();
+  std::erase_if(written, is_behind);
   ASSERT_GE(written.size(), 40U) << "the source was not found in " PARLEY_SOURCES;
   StatementListener listener;
   World world({.max_results = 20, .max_events = 5});
@@ -280,6 +304,7 @@ TEST(Budget, EveryStatementIsRunAndFindsItsRowsByAnIndex) {
       run.insert(sql);
     }
   }
+  std::erase_if(run, is_behind);
   EXPECT_THAT(run, ::testing::ContainerEq(written));
   Explained explained(world.path());
   for (const std::string& sql : written) {
