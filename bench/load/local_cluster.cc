@@ -160,6 +160,12 @@ void LocalCluster::send_kill(std::size_t index) {
   }
 }
 
+void LocalCluster::freeze(std::size_t index) {
+  if (const pid_t pid = nodes_.at(index).pid; pid > 0) {
+    ::kill(pid, SIGSTOP);
+  }
+}
+
 void LocalCluster::kill_hard(std::size_t index) {
   send_kill(index);
   pid_t& pid = nodes_.at(index).pid;

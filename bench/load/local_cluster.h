@@ -36,6 +36,7 @@ class LocalCluster {
   void send_kill(
       std::size_t index);  // SIGKILL, and does not wait: its end may take long where memory is large
   void kill_hard(std::size_t index);  // the same, and waits for its end
+  void freeze(std::size_t index);     // SIGSTOP
   void start_again(std::size_t index);
   // User and system time of all nodes that run now.
   [[nodiscard]] std::chrono::milliseconds cpu_time() const;

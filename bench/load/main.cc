@@ -37,6 +37,7 @@ struct Flags {
   int repeats = 1;
   std::size_t body_size_bytes = 200;
   int kills = 0;
+  bool freezes = false;  // before it is killed
   std::size_t deleted_messages = 0;
 };
 
@@ -54,6 +55,7 @@ double ms(std::chrono::nanoseconds duration) {
 // What is measured: a cluster, and the clients that load it.
 struct Measured {
   client::Client& client;
+  std::string token;  // the client's
   load::Load& load;
   LocalCluster* cluster = nullptr;  // nothing: it runs elsewhere
 };
@@ -93,6 +95,33 @@ void print_load(const Flags& flags, std::size_t clients, const Measured& measure
   std::fflush(stdout);
 }
 
+// Until sends go on again: what was on its way is fewer than a thousand.
+std::chrono::nanoseconds gap_from_now(load::Load& load) {
+  const Clock::time_point began = Clock::now();
+  load::Figures figures(began);
+  while (figures.sends.acknowledged < 1'000 && Clock::now() < began + kPatience) {
+    load.run_until(Clock::now() + std::chrono::milliseconds(100), figures);
+  }
+  return figures.gaps.longest(Clock::now());
+}
+
+// It has applied what the others had a tenth of a second before.
+bool load_until_caught_up(const Measured& measured, std::size_t node) {
+  const Clock::time_point deadline = Clock::now() + kPatience;
+  while (Clock::now() < deadline) {
+    const auto others = load::ask_who_leads(measured.client);
+    (void)run_for(measured.load, std::chrono::milliseconds(100));
+    client::Client own({.servers = {measured.cluster->client_addresses().at(node)},
+                        .timeout = std::chrono::milliseconds(50)});
+    own.set_token(measured.token);
+    if (const auto seen = load::ask_who_leads(own);
+        seen && others && seen->node != 0 && seen->applied >= others->applied) {
+      return true;
+    }
+  }
+  return false;
+}
+
 // Kills the leader under load again and again; the gap is the longest time without an acknowledgement around
 // the kill.
 int print_gaps(const Flags& flags, const Measured& measured) {
@@ -113,19 +142,21 @@ int print_gaps(const Flags& flags, const Measured& measured) {
     }
     // The kill lies inside the measured stretch: sends are in flight when it comes.
     (void)run_for(measured.load, std::chrono::milliseconds(500));
-    cluster.send_kill(*leader);
-    const load::Figures figures = run_for(measured.load, std::chrono::seconds(5));
-    gaps_ms.push_back(ms(figures.gaps.longest(Clock::now())));
-    fmt::print("kill {:2}: node {} led term {}, gap {:5.0f} ms\n", i + 1, *leader + 1, seen.term,
-               gaps_ms.back());
+    flags.freezes ? cluster.freeze(*leader) : cluster.send_kill(*leader);
+    gaps_ms.push_back(ms(gap_from_now(measured.load)));
+    fmt::print("{:3}: node {} led term {}, gap {:5.0f} ms\n", i + 1, *leader + 1, seen.term, gaps_ms.back());
     std::fflush(stdout);
-    cluster.kill_hard(*leader);  // it is gone, and waits to be reaped
+    cluster.kill_hard(*leader);
     cluster.start_again(*leader);
-    (void)run_for(measured.load, std::chrono::seconds(3));
+    if (!load_until_caught_up(measured, *leader)) {
+      fmt::print(stderr, "node {} has not caught up after {} s\n", *leader + 1, kPatience.count());
+      return EXIT_FAILURE;
+    }
   }
   std::ranges::sort(gaps_ms);
-  fmt::print("leader killed {} times: gap median {:.0f} ms, least {:.0f}, most {:.0f}\n", gaps_ms.size(),
-             gaps_ms[gaps_ms.size() / 2], gaps_ms.front(), gaps_ms.back());
+  fmt::print("leader {} {} times: gap median {:.0f} ms, least {:.0f}, most {:.0f}\n",
+             flags.freezes ? "frozen" : "killed", gaps_ms.size(), gaps_ms[gaps_ms.size() / 2],
+             gaps_ms.front(), gaps_ms.back());
   return EXIT_SUCCESS;
 }
 
@@ -137,7 +168,8 @@ int measure_with(const std::vector<load::Account>& accounts, const Flags& flags,
                    .clients = accounts.size(),
                    .body_size_bytes = flags.body_size_bytes,
                    .timeout = kPatience});
-  const Measured measured{.client = client, .load = load, .cluster = cluster};
+  const Measured measured{
+      .client = client, .token = accounts.front().token, .load = load, .cluster = cluster};
   if (flags.kills > 0 && cluster != nullptr) {
     return print_gaps(flags, measured);
   }
@@ -225,6 +257,8 @@ int main(int argc, char** argv) {
   app.add_option("--repeats", flags.repeats, "measured runs by the same clients, one after the other");
   app.add_option("--body-bytes", flags.body_size_bytes, "of each message")->check(CLI::Range(1, 16384));
   app.add_option("--kills", flags.kills, "kill the leader this many times under load and print the gaps");
+  app.add_flag("--freeze", flags.freezes,
+               "with --kills: the leader hangs (SIGSTOP) until another has taken over");
   app.add_option("--delete", flags.deleted_messages,
                  "send this many messages to one account, delete it, and print what others' sends take");
   CLI11_PARSE(app, argc, argv);

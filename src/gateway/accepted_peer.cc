@@ -49,6 +49,12 @@ void AcceptedPeer::on_frame(std::string_view frame) {
   }
 }
 
+void AcceptedPeer::on_part() {
+  if (from_ && !context_.stopping) {
+    context_.handler->on_messages(*from_, {});
+  }
+}
+
 void AcceptedPeer::on_end(const WireEnd& /*end*/) {
   if (std::exchange(wire_, nullptr)) {
     gone_();

@@ -43,6 +43,7 @@ class AcceptedPeer final : public PeerWire::Owner {
 
   // PeerWire::Owner
   void on_frame(std::string_view frame) override;
+  void on_part() override;
   void on_room() override {}
   void on_end(const WireEnd& end) override;
 

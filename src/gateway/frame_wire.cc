@@ -176,6 +176,9 @@ void FrameWire::take_bytes(std::string_view bytes) {
     }
     taken_bytes += frame_bytes;
   }
+  if (taken_bytes == 0 && owner_ != nullptr) {
+    owner_->on_part();
+  }
   if (!is_rest) {
     in_.assign(bytes.substr(taken_bytes));
   } else if (taken_bytes == in_.size()) {

@@ -21,6 +21,7 @@ using Clock = std::chrono::steady_clock;
 constexpr std::size_t kManyUnread = 30'000;
 constexpr auto kPatienceWithMany = std::chrono::seconds(2);
 constexpr std::size_t kHeaderOverheadBytes = 32;  // of one, as HTTP/2 counts them
+constexpr std::size_t kUsualHeaders = 8;
 
 Verb verb_of_method(std::string_view method) {
   if (method == "POST") {
@@ -43,6 +44,7 @@ Http2Stream::Http2Stream(ConnectionHome& home, Http2Connection& connection, std:
       id_(id),
       state_(Reading{Clock::now() + home.limits.body_timeout}) {
   request_.version = HttpVersion::http_2;
+  request_.headers.reserve(kUsualHeaders);
 }
 
 Http2Stream::~Http2Stream() = default;

@@ -1,23 +1,41 @@
 #include "gateway/loop.h"
 
-#include <boost/asio/executor_work_guard.hpp>
+#include <poll.h>
+#include <sys/eventfd.h>
+
 #include <boost/asio/io_context.hpp>
+#include <boost/asio/posix/stream_descriptor.hpp>
 #include <boost/asio/post.hpp>
 #include <boost/asio/steady_timer.hpp>
 #include <future>
 #include <utility>
 
+#include "base/ensure.h"
 #include "node/thread_name.h"
 
 namespace parley::gateway {
 namespace {
 
-constexpr int kMostOfATurn = 256;  // events, after which what is to be said is sent in any case
+// Then the core has its turn, and what is to be said is sent, however many sockets are ready.
+constexpr std::chrono::milliseconds kLongestTurn{3};
+constexpr std::chrono::microseconds kShortestRest{150};  // the kernel adds up to 50 µs
 
 }  // namespace
 
+// How other threads wake the loop. Asio's own way does that with a lock held, which the loop, woken on the
+// same core, would at once have to wait for.
+struct Loop::Bell {
+  boost::asio::posix::stream_descriptor event;
+  eventfd_t rings = 0;
+};
+
 // One thread runs it: Asio then needs fewer locks.
-Loop::Loop() : context_(std::make_unique<boost::asio::io_context>(1)) {}
+Loop::Loop() : context_(std::make_unique<boost::asio::io_context>(1)) {
+  const int event = ::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
+  base::ensure(event >= 0, "a process that begins can open a file");
+  bell_ = std::make_unique<Bell>(Bell{.event = {*context_, event}});
+  wait_for_bell();
+}
 
 Loop::~Loop() { stop(); }
 
@@ -26,14 +44,30 @@ void Loop::start() {
 }
 
 void Loop::post(Task task) {
-  const std::scoped_lock lock(mutex_);
-  if (stopped_) {
-    return;  // `task` is destroyed by the caller, without the lock
+  {
+    const std::scoped_lock lock(mutex_);
+    if (stopped_) {
+      return;  // `task` is destroyed by the caller, without the lock
+    }
+    tasks_.push_back(std::move(task));
+    if (tasks_.size() > 1) {
+      return;
+    }
   }
-  tasks_.push_back(std::move(task));
-  if (tasks_.size() == 1) {
+  if (on_own_thread()) {
     boost::asio::post(*context_, [this] { run_tasks(); });
+  } else {
+    ::eventfd_write(bell_->event.native_handle(), 1);
   }
+}
+
+void Loop::wait_for_bell() {
+  bell_->event.async_read_some(boost::asio::buffer(&bell_->rings, sizeof bell_->rings),
+                               [this](const boost::system::error_code& error, std::size_t) {
+                                 base::ensure(!error, "an eventfd can be read");
+                                 wait_for_bell();
+                                 run_tasks();
+                               });
 }
 
 void Loop::post_after(std::chrono::milliseconds delay, Task task) {
@@ -82,12 +116,26 @@ void Loop::stop() {
 void Loop::serve() {
   own_thread_ = std::this_thread::get_id();
   node::name_this_thread("gateway");
-  const auto work = boost::asio::make_work_guard(*context_);
   while (context_->run_one() > 0) {
-    for (int events = 1; events < kMostOfATurn && context_->poll_one() > 0; ++events) {
+    const auto until = std::chrono::steady_clock::now() + kLongestTurn;
+    while (context_->poll_one() > 0 && std::chrono::steady_clock::now() < until) {
     }
     end_turn();
+    rest();
   }
+}
+
+void Loop::rest() {
+  const std::chrono::nanoseconds time = std::exchange(rest_, {});
+  if (time < kShortestRest) {
+    return;
+  }
+  if (const std::scoped_lock lock(mutex_); !tasks_.empty()) {
+    return;
+  }
+  pollfd bell{.fd = bell_->event.native_handle(), .events = POLLIN, .revents = 0};
+  const timespec most{.tv_sec = 0, .tv_nsec = time.count()};
+  ::ppoll(&bell, 1, &most, nullptr);
 }
 
 void Loop::end_turn() {

@@ -139,7 +139,10 @@ bool PeerTransport::send(base::NodeId to, node::PeerMessage message) {
 }
 
 void PeerTransport::flush() {
-  if (auto woken = state_->links.to_wake(); !woken.empty()) {
+  auto woken = state_->links.to_wake();
+  if (state_->context.loop->on_own_thread()) {
+    state_->links.pump(woken);
+  } else if (!woken.empty()) {
     state_->context.loop->post(
         [state = state_.get(), woken = std::move(woken)] { state->links.pump(woken); });
   }

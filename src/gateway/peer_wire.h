@@ -22,6 +22,8 @@ class PeerWire {
    public:
     virtual ~Owner() = default;
     virtual void on_frame(std::string_view frame) = 0;
+    // More of a frame has come, and not yet all.
+    virtual void on_part() {}
     // It takes more again.
     virtual void on_room() = 0;
     // Once, and nothing after it.

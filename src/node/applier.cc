@@ -16,7 +16,7 @@ namespace parley::node {
 namespace {
 
 // Few enough that the first of them does not wait long for its answer, enough to tell the watches in one go.
-constexpr std::size_t kEntriesPerAnswer = 32;
+constexpr std::size_t kEntriesPerAnswer = 128;
 constexpr std::chrono::milliseconds kLongestReopenDelay{30'000};
 constexpr std::chrono::milliseconds kStepEvery{4};
 constexpr std::chrono::seconds kLookEvery{1};  // at the file
@@ -88,16 +88,22 @@ void Applier::answer() {
   executed_since_answer_ = 0;
   publish_events();
   bool has_replied = false;
-  for (auto& [writer, result] : std::exchange(results_, {})) {
+  WriteResults own;
+  own.reserve(results_.size());
+  for (auto& [writer, result] : results_) {
     if (auto* write = std::get_if<PendingWritePtr>(&writer)) {
-      finish(**write, std::move(result));
+      own.emplace_back(std::move(*write), std::move(result));
     } else if (const auto* remote = std::get_if<RemoteWriter>(&writer)) {
       outlet_.reply(*remote, std::move(result));
       has_replied = true;
     }
   }
+  results_.clear();
   if (has_replied) {
     outlet_.replied();
+  }
+  if (!own.empty()) {
+    outlet_.answer(std::move(own));
   }
 }
 

@@ -68,6 +68,8 @@ struct ApplyTrouble {
 class ApplyOutlet {
  public:
   virtual ~ApplyOutlet() = default;
+  // Of this node's clients, all in one hand-over.
+  virtual void answer(WriteResults results) = 0;
   virtual void reply(const RemoteWriter& writer, chat::CommandResult result) = 0;
   // After several replies: they may leave together.
   virtual void replied() = 0;

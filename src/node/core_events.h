@@ -63,7 +63,7 @@ struct PrepareStop {};
 
 using CoreEvent =
     std::variant<PendingWritePtr, PendingRead, PendingCallPtr, PeerSaid, HelloHeard, LinkUp, LinkDown,
-                 Refused, Persisted, Fetched, GivenBack, CannotApply, NodesKnown, PrepareStop, StateCopied,
-                 PieceKept, StatePlaced, TakingFailed, PendingOrder, RoomSeen, StateCounted>;
+                 Refused, Persisted, Fetched, GivenBack, WriteResults, CannotApply, NodesKnown, PrepareStop,
+                 StateCopied, PieceKept, StatePlaced, TakingFailed, PendingOrder, RoomSeen, StateCounted>;
 
 }  // namespace parley::node

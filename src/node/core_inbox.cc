@@ -1,97 +1,46 @@
 #include "node/core_inbox.h"
 
-#include <algorithm>
 #include <utility>
+#include <variant>
+
+#include "node/call_router.h"
+#include "node/read_router.h"
+#include "node/write_router.h"
 
 namespace parley::node {
 
-bool CoreInbox::add(CoreEvent&& event, Urgency urgency) {
+bool CoreInbox::add(CoreEvent&& event, std::unique_lock<std::mutex> lock) {
+  if (closed_) {
+    return false;
+  }
+  const bool is_first = events_.empty();
   events_.push_back(std::move(event));
-  const bool is_urgent = urgency == Urgency::urgent;
-  has_urgent_ = has_urgent_ || is_urgent;
-  const bool wakes = rest_ == Rest::full || (rest_ == Rest::gathering && is_urgent);
-  if (wakes) {
-    rest_ = Rest::none;
-  }
-  return wakes;
-}
-
-bool CoreInbox::try_push(CoreEvent&& event, Urgency urgency) {
-  bool wakes = false;
-  {
-    const std::scoped_lock lock(mutex_);
-    if (closed_ || events_.size() >= capacity_events_) {
-      return false;
-    }
-    wakes = add(std::move(event), urgency);
-  }
-  if (wakes) {
+  lock.unlock();
+  if (is_first) {
     core_.wake();
   }
   return true;
+}
+
+bool CoreInbox::try_push(CoreEvent&& event) {
+  std::unique_lock lock(mutex_);
+  return events_.size() < capacity_events_ && add(std::move(event), std::move(lock));
 }
 
 bool CoreInbox::push_waiting(CoreEvent&& event) {
-  bool wakes = false;
-  {
-    std::unique_lock lock(mutex_);
-    not_full_.wait(lock, [this] { return closed_ || events_.size() < capacity_events_; });
-    if (closed_) {
-      return false;
-    }
-    wakes = add(std::move(event), Urgency::urgent);
-  }
-  if (wakes) {
-    core_.wake();
-  }
-  return true;
-}
-
-bool CoreInbox::begin_rest(Rest rest) {
-  const std::scoped_lock lock(mutex_);
-  if (closed_ || has_urgent_ || (rest == Rest::full && !events_.empty())) {
-    return false;
-  }
-  rest_ = rest;
-  return true;
-}
-
-bool CoreInbox::is_resting() {
-  const std::scoped_lock lock(mutex_);
-  return rest_ != Rest::none && !closed_;
-}
-
-void CoreInbox::rest(Rest rest, std::chrono::steady_clock::time_point until) {
-  if (!begin_rest(rest)) {
-    return;
-  }
-  while (is_resting() && std::chrono::steady_clock::now() < until) {
-    core_.wait_until(until);
-  }
-  const std::scoped_lock lock(mutex_);
-  rest_ = Rest::none;
-}
-
-// A write that has come while it gathered, and whose batch takes longer, ends the second rest before it
-// begins.
-void CoreInbox::wait_until(std::chrono::steady_clock::time_point deadline, bool gathers,
-                           std::chrono::steady_clock::duration longest_gathering) {
-  if (gathers) {
-    rest(Rest::gathering, std::min(deadline, std::chrono::steady_clock::now() + longest_gathering));
-  }
-  rest(Rest::full, deadline);
+  std::unique_lock lock(mutex_);
+  not_full_.wait(lock,
+                 [this] { return closed_ || events_.size() < capacity_events_ || core_.is_this_thread(); });
+  return add(std::move(event), std::move(lock));
 }
 
 std::deque<CoreEvent> CoreInbox::take() {
   std::deque<CoreEvent> taken;
-  bool was_full = false;
   {
     const std::scoped_lock lock(mutex_);
-    was_full = events_.size() >= capacity_events_;
     taken.swap(events_);
-    has_urgent_ = false;
   }
-  if (was_full) {
+  if (taken.size() >= capacity_events_) {
     not_full_.notify_all();
   }
   return taken;
@@ -102,8 +51,30 @@ void CoreInbox::close() {
     const std::scoped_lock lock(mutex_);
     closed_ = true;
   }
-  core_.wake();
-  not_full_.notify_all();
+  for (CoreEvent& event : take()) {
+    turn_away(event);
+  }
+}
+
+void turn_away(CoreEvent& event) {
+  const auto refuse = [](auto& pending) {
+    fail(pending, base::NodeTrouble::shutting_down, "This node is shutting down.");
+  };
+  if (auto* write = std::get_if<PendingWritePtr>(&event)) {
+    refuse(**write);
+  } else if (auto* read = std::get_if<PendingRead>(&event)) {
+    refuse(*read);
+  } else if (auto* call = std::get_if<PendingCallPtr>(&event)) {
+    refuse(**call);
+  } else if (auto* order = std::get_if<PendingOrder>(&event)) {
+    order->done(OrderRefused{.why = OrderRefusal::not_leader});
+  } else if (auto* results = std::get_if<WriteResults>(&event)) {
+    finish(*results);
+  } else if (auto* given_back = std::get_if<GivenBack>(&event)) {
+    for (PendingWritePtr& lost : given_back->writes) {
+      refuse(*lost);
+    }
+  }
 }
 
 }  // namespace parley::node

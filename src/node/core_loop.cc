@@ -21,7 +21,6 @@ constexpr std::chrono::milliseconds kAnnounceCheckYoung{250};  // while not all 
 constexpr std::chrono::seconds kAnnounceDeadline{2};
 constexpr std::chrono::milliseconds kPleaEvery{500};
 constexpr const char* kBeginsAnew = "This node has lost a part of its log, and begins anew; try another one.";
-constexpr std::size_t kMostGathered = 1024;
 // What a new leader may have to apply before it answers: a few milliseconds' work.
 constexpr std::size_t kMostAppliedLater = 256;
 constexpr std::chrono::milliseconds kLongestAppliedLater{40};
@@ -85,29 +84,21 @@ SteadyTime CoreLoop::next_wakeup() const {
   if (const auto wanted = log_.next_wakeup()) {
     next = std::min(next, *wanted);
   }
-  if (gathering_since_) {
-    next = std::min(next, *gathering_since_ + kLongestGathering);
+  if (const auto latest = batch_pace_.latest()) {
+    next = std::min(next, *latest);
   }
   return next;
 }
 
-bool CoreLoop::gathers() const { return log_.has_batch_under_way(); }
-
-// One batch at a time, as large as what came meanwhile: it costs each node a sync, five wake-ups and four
-// messages, however small it is. A follower sends its clients' writes with its answer to the batch, in the
-// same frame, so that they are with the leader when that begins the next one.
+// A follower sends its clients' writes with its answer to the batch, in the same frame, so that they are with
+// the leader when that begins the next one.
 void CoreLoop::release_gathered() {
-  if (gathered_.empty()) {
+  if (!batch_pace_.lets_go({.writes = gathered_.size(),
+                            .is_batch_under_way = log_.has_batch_under_way(),
+                            .is_leader = status_.is_leader},
+                           now_)) {
     return;
   }
-  if (!gathering_since_) {
-    gathering_since_ = now_;
-  }
-  const bool waits_too_long = now_ - *gathering_since_ >= kLongestGathering;
-  if (gathers() && !waits_too_long && gathered_.size() < kMostGathered) {
-    return;
-  }
-  gathering_since_.reset();
   tell_writes_of_room();
   for (Gathered& gathered : std::exchange(gathered_, {})) {
     if (auto* write = std::get_if<PendingWritePtr>(&gathered)) {
@@ -123,7 +114,7 @@ void CoreLoop::turn(std::deque<CoreEvent> events, SteadyTime now) {
   now_ = now;
   boot_now_ = ports_.boot_time();
   for (CoreEvent& event : events) {
-    std::visit([this](auto& what) { on(what); }, event);
+    std::visit([this](auto& what) { this->on(what); }, event);
   }
   if (now_ >= next_tick_) {
     next_tick_ = now_ + options_.tick;
@@ -177,6 +168,7 @@ void CoreLoop::on(PeerSaid& said) {
   for (PeerMessage& message : said.messages) {
     on_message(said.from, message);
   }
+  log_.heard(said.from);
 }
 
 void CoreLoop::on_message(const raft::Member& from, PeerMessage& message) {
@@ -465,6 +457,9 @@ void CoreLoop::on(NodesKnown& known) {
 void CoreLoop::tick() {
   clock_.own_wall(ports_.wall_unix_ms(), now_);
   log_.tick();
+  if (const auto leader = log_.silent_leader()) {
+    log_.connection_lost(*leader, member_keeper_.candidacies(), now_);
+  }
   member_keeper_.tick(now_);
   memory_.tick(now_);
   ask_to_begin_anew();

@@ -17,6 +17,7 @@
 #include "node/address_book.h"
 #include "node/admission.h"
 #include "node/applier.h"
+#include "node/batch_pace.h"
 #include "node/call_router.h"
 #include "node/cluster_clock.h"
 #include "node/common_command.h"
@@ -106,9 +107,6 @@ struct CoreLoopOptions {
   std::uint64_t first_forward_id = 1;  // random in every process: of writes and calls that are forwarded
 };
 
-// A batch that takes longer (a slow disk, a far majority) is not waited for: the next goes beside it.
-inline constexpr std::chrono::milliseconds kLongestGathering{2};
-
 class CoreLoop final : private RaftWorld {
  public:
   // `founding`: entry 1, if the log has it. `last_stamp`: the newest in the log.
@@ -118,8 +116,7 @@ class CoreLoop final : private RaftWorld {
 
   void turn(std::deque<CoreEvent> events, SteadyTime now);
   [[nodiscard]] SteadyTime next_wakeup() const;
-  // A batch is under way: writes that come now wait for its end, or for next_wakeup(), and go together.
-  [[nodiscard]] bool gathers() const;
+  [[nodiscard]] std::chrono::microseconds lull() const { return batch_pace_.lull(); }
   // Answers everything that waits. Nothing may be called after it.
   void stop();
 
@@ -144,6 +141,7 @@ class CoreLoop final : private RaftWorld {
   void on(Persisted& persisted);
   void on(Fetched& fetched);
   void on(GivenBack& given_back);
+  static void on(WriteResults& results) { finish(results); }
   void on(CannotApply& cannot);
   void on(NodesKnown& known);
   void on(PendingOrder& order);
@@ -215,8 +213,8 @@ class CoreLoop final : private RaftWorld {
   };
   using Gathered = std::variant<PendingWritePtr, GatheredForward>;
 
-  std::deque<Gathered> gathered_;              // in the order of arrival
-  std::optional<SteadyTime> gathering_since_;  // something is in gathered_
+  std::deque<Gathered> gathered_;  // in the order of arrival
+  BatchPace batch_pace_;
   LogStatus status_;
   std::optional<raft::Founding> founding_;       // entry 1, stored or about to be
   std::vector<PeerAddresses> peers_;             // what the transport was told last

@@ -1,56 +1,42 @@
 #include "node/core_thread.h"
 
-#include <chrono>
-#include <variant>
+#include <atomic>
+#include <thread>
+#include <utility>
 
+#include "base/parker.h"
 #include "node/thread_name.h"
 
 namespace parley::node {
 namespace {
 
-template <class Pending>
-void refuse(Pending& pending) {
-  fail(pending, base::NodeTrouble::shutting_down, "This node is shutting down.");
-}
-
-// Who waits for an event that no turn will take any more.
-void refuse_waiting(CoreEvent& event) {
-  if (auto* write = std::get_if<PendingWritePtr>(&event)) {
-    refuse(**write);
-  } else if (auto* read = std::get_if<PendingRead>(&event)) {
-    refuse(*read);
-  } else if (auto* call = std::get_if<PendingCallPtr>(&event)) {
-    refuse(**call);
-  } else if (auto* given_back = std::get_if<GivenBack>(&event)) {
-    for (PendingWritePtr& lost : given_back->writes) {
-      refuse(*lost);
-    }
+class OwnCoreThread final : public CoreThread {
+ public:
+  void begin(Turn turn) override {
+    thread_ = std::jthread([this, turn = std::move(turn)](const std::stop_token& stop) mutable {
+      id_ = std::this_thread::get_id();
+      name_this_thread("core");
+      while (!stop.stop_requested()) {
+        parker_.wait_until(turn().at);
+      }
+    });
   }
-}
+  void wake() override { parker_.wake(); }
+  [[nodiscard]] bool is_this_thread() const override { return id_ == std::this_thread::get_id(); }
+  void end() override {
+    thread_.request_stop();
+    parker_.wake();
+    thread_.join();
+  }
+
+ private:
+  base::Parker parker_;
+  std::atomic<std::thread::id> id_;
+  std::jthread thread_;
+};
 
 }  // namespace
 
-void CoreThread::begin() {
-  thread_ = std::jthread([this] { run(); });
-}
-
-void CoreThread::end() {
-  // Closed first: once the thread sees that it is to end, nothing can come any more that nobody answers.
-  inbox_.close();
-  is_ending_ = true;
-  thread_.join();
-}
-
-void CoreThread::run() {
-  name_this_thread("core");
-  while (!is_ending_) {
-    inbox_.wait_until(loop_.next_wakeup(), loop_.gathers(), kLongestGathering);
-    loop_.turn(inbox_.take(), std::chrono::steady_clock::now());
-  }
-  for (CoreEvent& event : inbox_.take()) {
-    refuse_waiting(event);
-  }
-  loop_.stop();
-}
+std::shared_ptr<CoreThread> make_own_core_thread() { return std::make_shared<OwnCoreThread>(); }
 
 }  // namespace parley::node

@@ -1,30 +1,35 @@
-// CoreThread: turns the core loop whenever something has come or is due, until it ends. Owned by: the
-// replica. begin, end: one thread.
+// CoreThread: the thread on which the core loop turns. In parleyd that is the one of the connections
+// (gateway/core_on_loop.h): nearly all that the core hears and says passes there, and each change of threads
+// would cost a wake-up. Owned by: the replica. begin, end: another thread; the rest: any.
 #pragma once
 
-#include <atomic>
-#include <thread>
+#include <chrono>
+#include <functional>
+#include <memory>
 
-#include "node/core_inbox.h"
-#include "node/core_loop.h"
+#include "node/steady_time.h"
 
 namespace parley::node {
 
 class CoreThread {
  public:
-  CoreThread(CoreInbox& inbox, CoreLoop& loop) : inbox_(inbox), loop_(loop) {}
+  struct Next {
+    SteadyTime at;                      // the next turn, at the latest
+    std::chrono::microseconds lull{0};  // for so long sockets need not be looked at: BatchPace
+  };
+  using Turn = std::move_only_function<Next()>;
 
-  void begin();
-  // Takes no more events, answers everybody who waits, and ends the thread.
-  void end();
-
- private:
-  void run();
-
-  CoreInbox& inbox_;
-  CoreLoop& loop_;  // the thread's, while it runs
-  std::atomic<bool> is_ending_{false};
-  std::jthread thread_;
+  virtual ~CoreThread() = default;
+  // The first turn comes at once.
+  virtual void begin(Turn turn) = 0;
+  // A turn will begin after this call; one for many calls.
+  virtual void wake() = 0;
+  [[nodiscard]] virtual bool is_this_thread() const = 0;
+  // No turn is running or will come once it has returned.
+  virtual void end() = 0;
 };
+
+// One that does nothing else: for a node without sockets.
+[[nodiscard]] std::shared_ptr<CoreThread> make_own_core_thread();
 
 }  // namespace parley::node

@@ -1,6 +1,5 @@
 #include "node/intake.h"
 
-#include <algorithm>
 #include <chrono>
 #include <utility>
 #include <variant>
@@ -57,7 +56,7 @@ void Intake::write(const chat::Command& command, Deadline deadline, WriteCallbac
   pending->place = std::move(*place);
   pending->command = base::Payload(chat::encode(command));
   CoreEvent event = std::move(pending);
-  if (!inbox_.try_push(std::move(event), CoreInbox::Urgency::gathers)) {
+  if (!inbox_.try_push(std::move(event))) {
     fail_unqueued(*std::get<PendingWritePtr>(event));
   }
 }
@@ -83,7 +82,7 @@ void Intake::read(ReadMode mode, Deadline deadline, ReadCallback done) {
     return;
   }
   CoreEvent event = std::move(pending);
-  if (!inbox_.try_push(std::move(event), CoreInbox::Urgency::urgent)) {
+  if (!inbox_.try_push(std::move(event))) {
     fail_unqueued(std::get<PendingRead>(event));
   }
 }
@@ -117,7 +116,7 @@ void Intake::call_leader(CallToLeader call, ApiCallback done) {
   pending->place = std::move(*place);
   pending->bytes = std::move(*bytes);
   CoreEvent event = std::move(pending);
-  if (!inbox_.try_push(std::move(event), CoreInbox::Urgency::urgent)) {
+  if (!inbox_.try_push(std::move(event))) {
     fail_unqueued(*std::get<PendingCallPtr>(event));
   }
 }
@@ -127,14 +126,9 @@ void Intake::messages(const raft::Member& from, std::vector<PeerMessage> message
   if (!place) {
     return;
   }
-  const auto is_forward = [](const PeerMessage& message) {
-    return std::holds_alternative<ForwardWrite>(message);
-  };
-  const auto urgency =
-      std::ranges::all_of(messages, is_forward) ? CoreInbox::Urgency::gathers : CoreInbox::Urgency::urgent;
   CoreEvent event = PeerSaid{from, std::move(messages), std::move(*place)};
   // Full or closed: lost messages are part of the protocol.
-  [[maybe_unused]] const bool posted = inbox_.try_push(std::move(event), urgency);
+  [[maybe_unused]] const bool posted = inbox_.try_push(std::move(event));
 }
 
 }  // namespace parley::node

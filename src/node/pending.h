@@ -103,6 +103,9 @@ struct PendingWrite {
 };
 using PendingWritePtr = std::unique_ptr<PendingWrite>;
 
+// What apply has decided of them.
+using WriteResults = std::vector<std::pair<PendingWritePtr, chat::CommandResult>>;
+
 // A write that another node has forwarded to this one.
 struct RemoteWriter {
   raft::Member origin;

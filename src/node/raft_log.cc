@@ -1,6 +1,7 @@
 #include "node/raft_log.h"
 
 #include <utility>
+#include <variant>
 
 #include "base/ensure.h"
 #include "raft/membership.h"
@@ -57,9 +58,26 @@ LogStatus RaftLog::status() const {
 
 void RaftLog::found(const raft::Founding& founding) { core_.found(founding); }
 
-void RaftLog::step(const raft::Message& message) { core_.step(message); }
+void RaftLog::step(const raft::Message& message) {
+  is_asked_for_pre_vote_ =
+      is_asked_for_pre_vote_ || std::holds_alternative<raft::PreVoteRequest>(message.body);
+  core_.step(message);
+}
+
+void RaftLog::heard(const raft::Member& from) {
+  if (core_.leader() == from) {
+    silent_ticks_ = 0;
+  }
+}
+
+std::optional<raft::Member> RaftLog::silent_leader() const {
+  const std::uint64_t timeout_ticks = core_.config().timing.election_timeout_ticks;
+  const bool is_silent = core_.role() == raft::Role::follower && 3 * silent_ticks_ >= 2 * timeout_ticks;
+  return is_silent ? core_.leader() : std::nullopt;
+}
 
 void RaftLog::tick() {
+  ++silent_ticks_;
   core_.tick();
   fitness_.tick(core_);
 }
@@ -127,7 +145,8 @@ void RaftLog::offer_fetches() {
 }
 
 LogOutput RaftLog::take_output(SteadyTime now) {
-  if (ranked_campaign_.take_turn(core_, to_us(now))) {
+  // Its answer comes first.
+  if (!std::exchange(is_asked_for_pre_vote_, false) && ranked_campaign_.take_turn(core_, to_us(now))) {
     core_.campaign();
   }
   raft::Output output = core_.take_output();
@@ -135,6 +154,10 @@ LogOutput RaftLog::take_output(SteadyTime now) {
   //    comes out after persisted(). Example: a leader's append of entry 5 leaves now, while its own disk
   //    writes entry 5; a follower's "stored up to 5" comes out of a later call.
   for (raft::Message& message : output.messages) {
+    if (const auto* answer = std::get_if<raft::PreVoteResponse>(&message.body);
+        answer != nullptr && answer->granted) {
+      ranked_campaign_.give_way(to_us(now));
+    }
     world_.send(std::move(message));
   }
   // 2. Stored in the order of their numbers, one sync for all that wait; then persisted(number) comes back.

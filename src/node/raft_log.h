@@ -41,6 +41,8 @@ class RaftLog final : public OrderedLog {
   // What happened
   void found(const raft::Founding& founding);
   void step(const raft::Message& message);
+  // Any sign of life.
+  void heard(const raft::Member& from);
   void tick();
   // Whether it may lead is looked at with every tick, and by this at once.
   [[nodiscard]] bool is_fit_to_lead() {
@@ -56,6 +58,8 @@ class RaftLog final : public OrderedLog {
   [[nodiscard]] std::optional<LogPlace> change_members(const raft::Configuration& next);
   void step_down() { core_.step_down(); }
   void transfer_leadership(const raft::Member& to, bool by_order) { core_.transfer_leadership(to, by_order); }
+  // Who leads, if it has said nothing for two thirds of an election timeout: as good as lost (rule 10).
+  [[nodiscard]] std::optional<raft::Member> silent_leader() const;
   // The connection to this peer is known to be dead (rule 10).
   void connection_lost(const raft::Member& peer, const raft::Candidacies& candidacies, SteadyTime now);
 
@@ -95,7 +99,9 @@ class RaftLog final : public OrderedLog {
   std::deque<raft::FetchRequest> unoffered_fetches_;
   std::uint64_t stored_batch_ = 0;
   std::uint64_t install_batch_ = 0;
+  std::uint64_t silent_ticks_ = 0;  // since the last word of a leader
   std::optional<raft::SnapshotWanted> snapshot_wanted_;
+  bool is_asked_for_pre_vote_ = false;  // since the last output
   raft::Fitness fitness_;
   raft::RankedCampaign ranked_campaign_;  // after the leader's connection was lost
 };

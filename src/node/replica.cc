@@ -12,7 +12,8 @@
 
 #include "node/apply_thread.h"
 #include "node/call_server.h"
-#include "node/core_thread.h"
+#include "node/core_inbox.h"
+#include "node/core_loop.h"
 #include "node/disk_writer.h"
 #include "node/intake.h"
 #include "node/log_fetcher.h"
@@ -81,10 +82,7 @@ class RunningReplica final : public Replica,
     call_server_.set_handler(std::move(handler));
   }
   void change_cluster(ClusterOrder order, Deadline deadline, OrderCallback done) override {
-    CoreEvent event = PendingOrder{std::move(order), deadline, std::move(done)};
-    if (!inbox_.push_waiting(std::move(event))) {
-      std::get<PendingOrder>(event).done(OrderRefused{.why = OrderRefusal::not_leader});
-    }
+    post(PendingOrder{std::move(order), deadline, std::move(done)});
   }
   [[nodiscard]] NodeStatus status() const override;
   [[nodiscard]] std::optional<chat::TokenKey> token_key() const override { return board_.token_key(); }
@@ -150,8 +148,11 @@ class RunningReplica final : public Replica,
   [[nodiscard]] FoundingSecrets make_secrets() override;
 
   // ApplyOutlet
+  void answer(WriteResults results) override { post(std::move(results)); }
   void reply(const RemoteWriter& writer, chat::CommandResult result) override;
-  void give_back(std::vector<PendingWritePtr> writes, std::vector<RemoteWriter> remote) override;
+  void give_back(std::vector<PendingWritePtr> writes, std::vector<RemoteWriter> remote) override {
+    post(GivenBack{std::move(writes), std::move(remote)});
+  }
   void replied() override { transport_.flush(); }
   void publish(base::Position applied, std::vector<chat::SharedEvent> events) override {
     hub_.publish(applied, std::move(events));
@@ -174,7 +175,8 @@ class RunningReplica final : public Replica,
 
   void post(CoreEvent event);
   void on_snapshot(SnapshotFiles::Outcome outcome);
-  void answer(const raft::Member& origin, CallReply reply);
+  void answer_call(const raft::Member& origin, CallReply reply);
+  void note_in_folder(decltype(&note_joined) note);
   void hand_over();
   void end(Farewell farewell);
   void fatal(const std::string& what);
@@ -191,6 +193,7 @@ class RunningReplica final : public Replica,
   // Tells peers this process from the one before it, which had the same incarnation. Never 0.
   const std::uint64_t process_ = random_seed() | 1U;
 
+  std::jthread noting_;
   StatusBoard board_;
   Freshness freshness_;
   ApplyProgress progress_;
@@ -209,7 +212,6 @@ class RunningReplica final : public Replica,
   Applier applier_;
   CoreLoop loop_;
   ApplyThread apply_thread_;
-  CoreThread core_thread_;
 };
 
 RunningReplica::RunningReplica(ReplicaOptions options, wal::FileSystem& files, OpenedFolder folder,
@@ -223,7 +225,7 @@ RunningReplica::RunningReplica(ReplicaOptions options, wal::FileSystem& files, O
       freshness_(options_.boot_clock),
       state_file_(folder_.state_options),
       admission_(self_, options_.founders, folder_.cluster_id(), {}),
-      inbox_(kCoreQueue),
+      inbox_(kCoreQueue, *options_.core_thread),
       apply_queue_("apply", kApplyQueue),
       intake_(options_.limits, board_, inbox_, apply_queue_),
       room_(
@@ -243,18 +245,21 @@ RunningReplica::RunningReplica(ReplicaOptions options, wal::FileSystem& files, O
           [this](const std::string& what) { fatal(what); }),
       snapshots_({files, options_.data_folder, options_.sqlite_vfs},
                  [this](SnapshotFiles::Outcome outcome) { on_snapshot(std::move(outcome)); }),
-      call_server_(options_.limits.max_calls, options_.limits.max_call_bytes,
-                   [this](const raft::Member& origin, CallReply reply) { answer(origin, std::move(reply)); }),
+      call_server_(
+          options_.limits.max_calls, options_.limits.max_call_bytes,
+          [this](const raft::Member& origin, CallReply reply) { answer_call(origin, std::move(reply)); }),
       applier_(std::move(folder_.state), folder_.why_no_state, state_file_, options_.limits.apply,
                folder_.applied(), *this, progress_, freshness_, steady_now()),
       loop_(make_core(), folder_.founding, folder_.last_stamp, loop_options(), *this, admission_, progress_,
             intake_.write_places(), steady_now()),
-      apply_thread_(apply_queue_, applier_),
-      core_thread_(inbox_, loop_) {
+      apply_thread_(apply_queue_, applier_) {
   // What the loop said while it was made, it said before the transport could hear it.
   transport_.start(hello(folder_.cluster_id()), *this);
   apply_thread_.begin();
-  core_thread_.begin();
+  options_.core_thread->begin([this] {
+    loop_.turn(inbox_.take(), steady_now());
+    return CoreThread::Next{.at = loop_.next_wakeup(), .lull = loop_.lull()};
+  });
 }
 
 // Who brings work ends before who does it: everybody who waits is answered.
@@ -268,7 +273,10 @@ void RunningReplica::end(Farewell farewell) {
     disk_.abandon();
   }
   transport_.stop();
-  core_thread_.end();
+  inbox_.close();
+  options_.core_thread->end();
+  loop_.stop();
+  noting_ = {};
   if (farewell == Farewell::orderly) {
     disk_.stop();
   }
@@ -344,7 +352,9 @@ raft::Core RunningReplica::make_core() {
 void RunningReplica::post(CoreEvent event) {
   // The disk and the fetcher wait for room; the core never waits for them. A closed queue: the node is
   // ending.
-  [[maybe_unused]] const bool posted = inbox_.push_waiting(std::move(event));
+  if (!inbox_.push_waiting(std::move(event))) {
+    turn_away(event);
+  }
 }
 
 void RunningReplica::on_snapshot(SnapshotFiles::Outcome outcome) {
@@ -391,7 +401,7 @@ std::expected<void, std::string> RunningReplica::on_hello(const Hello& hello) {
 
 // A large answer is refused by a link on which others wait already. Without a link it is lost: the origin
 // asks again, or says that it does not know.
-void RunningReplica::answer(const raft::Member& origin, CallReply reply) {
+void RunningReplica::answer_call(const raft::Member& origin, CallReply reply) {
   const std::uint64_t forward_id = reply.forward_id;
   const auto* response = std::get_if<base::Payload>(&reply.answer);
   const bool is_page = response != nullptr && response->size_bytes() > kBulkAnswerBytes;
@@ -419,13 +429,21 @@ bool RunningReplica::apply(ApplyBatch& batch) {
   return false;
 }
 
+// It takes a sync, for which the core and the connections do not wait. One after the other; end() waits.
+void RunningReplica::note_in_folder(decltype(&note_joined) note) {
+  noting_ = std::jthread([this, note, earlier = std::move(noting_)]() mutable {
+    earlier = {};
+    if (auto noted = note(files_, options_.data_folder); !noted) {
+      spdlog::warn("node {}: {}", self_.id.value(), noted.error().describe());
+    }
+  });
+}
+
 void RunningReplica::founded(const raft::Founding& founding) {
   readers_.expect_cluster(founding.cluster_id);
   board_.founded(founding);  // reads are taken from here on
   if (folder_.only_joins) {
-    if (auto noted = note_joined(files_, options_.data_folder); !noted) {
-      spdlog::warn("node {}: {}", self_.id.value(), noted.error().describe());
-    }
+    note_in_folder(note_joined);
   }
   // What the log had at the start, the first Hello tells.
   if (!folder_.founding) {
@@ -434,17 +452,9 @@ void RunningReplica::founded(const raft::Founding& founding) {
 }
 
 // The next start finds out by this, and not by asking those who have forgotten it.
-void RunningReplica::removed() {
-  if (auto noted = note_removal(files_, options_.data_folder); !noted) {
-    spdlog::warn("node {}: {}", self_.id.value(), noted.error().describe());
-  }
-}
+void RunningReplica::removed() { note_in_folder(note_removal); }
 
-void RunningReplica::begin_anew() {
-  if (auto noted = note_new_beginning(files_, options_.data_folder); !noted) {
-    spdlog::warn("node {}: {}", self_.id.value(), noted.error().describe());
-  }
-}
+void RunningReplica::begin_anew() { note_in_folder(note_new_beginning); }
 
 void RunningReplica::ask_nodes() {
   read_applied([this](base::Result<chat::Reader*> reader, const AsOf&) {
@@ -470,16 +480,6 @@ void RunningReplica::reply(const RemoteWriter& writer, chat::CommandResult resul
   // Lost if there is no link: the origin asks again.
   [[maybe_unused]] const bool sent = transport_.send(
       writer.origin.id, ForwardReply{.forward_id = writer.forward_id, .answer = std::move(result)});
-}
-
-void RunningReplica::give_back(std::vector<PendingWritePtr> writes, std::vector<RemoteWriter> remote) {
-  CoreEvent event = GivenBack{std::move(writes), std::move(remote)};
-  if (inbox_.push_waiting(std::move(event))) {
-    return;
-  }
-  for (PendingWritePtr& write : std::get<GivenBack>(event).writes) {
-    fail(*write, base::NodeTrouble::shutting_down, "This node is shutting down.");
-  }
 }
 
 std::expected<std::vector<raft::Entry>, std::string> RunningReplica::read_log(base::Position first) {
@@ -520,6 +520,9 @@ std::expected<std::unique_ptr<Replica>, std::string> Replica::open(ReplicaOption
   }
   if (!options.boot_clock) {
     options.boot_clock = boot_now;
+  }
+  if (!options.core_thread) {
+    options.core_thread = make_own_core_thread();
   }
   options.log.seed = random_seed();
   std::ranges::sort(options.founders, {}, &ListedNode::id);

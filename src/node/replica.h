@@ -12,6 +12,7 @@
 #include "base/limits.h"
 #include "node/applier.h"
 #include "node/chat_node.h"
+#include "node/core_thread.h"
 #include "node/log_keeper.h"
 #include "node/transport.h"
 #include "node/watch_hub.h"
@@ -38,7 +39,7 @@ struct ReplicaLimits {
                                                                  // stays in the log
   ApplyLimits apply;
   WatchLimits watch;
-  raft::FlowConfig flow;
+  raft::FlowConfig flow{.max_cached_bytes = 8UL * 1024 * 1024};  // who lags more is served from the disk
 };
 
 struct ReplicaOptions {
@@ -59,8 +60,10 @@ struct ReplicaOptions {
   std::chrono::milliseconds tick{20};
   raft::TimingConfig timing;  // in ticks
   ReplicaLimits limits;
-  wal::Options log{.left_free_bytes = 16ULL * 1024 * 1024};
-  std::string sqlite_vfs;  // empty: the default one
+  wal::Options log{.recovered_tail_bytes = limits.flow.max_cached_bytes,
+                   .left_free_bytes = 16ULL * 1024 * 1024};
+  std::string sqlite_vfs;                   // empty: the default one
+  std::shared_ptr<CoreThread> core_thread;  // none: one of its own
   // Empty: the system's clock. Tests move it.
   std::function<std::int64_t()> wall_clock;
   // Empty: the clock that goes on while the machine sleeps. Tests move it. Called on any thread.

@@ -1,4 +1,4 @@
-// Transport: carries PeerMessages between nodes. Implemented by rpc (gRPC streams) and by InMemoryTransport
+// Transport: carries PeerMessages between nodes. Implemented by gateway (sockets) and by InMemoryTransport
 // (tests, simulation). Owned by: the program (or the test); outlives the node that uses it.
 //
 // Connections and links. A node dials every peer of set_peers() and keeps one connection to it: its *link*,
@@ -52,6 +52,7 @@ class PeerHandler {
   // whoever answered there did.
   virtual void on_refused(base::NodeId peer, const std::string& reason) = 0;
   // What came together, in order; never a Hello. `from` said who it is in the Hello of this connection.
+  // None: a sign of life, while much is on its way over a slow link.
   virtual void on_messages(const Speaker& from, std::vector<PeerMessage> messages) = 0;
   // This node's link to `peer` can be used: what is sent from now on goes there.
   virtual void on_link_up(const Speaker& peer) = 0;

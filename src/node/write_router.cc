@@ -64,6 +64,12 @@ void finish(PendingWrite& write, chat::CommandResult result) {
   write.done(std::move(result));
 }
 
+void finish(WriteResults& results) {
+  for (auto& [write, result] : results) {
+    finish(*write, std::move(result));
+  }
+}
+
 WriteRouter::WriteRouter(OrderedLog& log, ClusterClock& clock, Send send, WriteLimits limits,
                          std::uint64_t first_forward_id, SteadyTime now)
     : log_(log),

@@ -114,6 +114,7 @@ class WriteRouter {
 // Ends a write with what applying it came to. A later attempt may find another verdict only where the id was
 // too far ahead: while an earlier one may be under way, that refusal is none.
 void finish(PendingWrite& write, chat::CommandResult result);
+void finish(WriteResults& results);
 // Ends a write without a result.
 void fail(PendingWrite& write, base::Code code, std::string reason, std::string message);
 void fail(PendingWrite& write, base::NodeTrouble trouble, std::string message);

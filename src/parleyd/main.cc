@@ -18,7 +18,9 @@
 #include "base/host_finder.h"
 #include "base/standard_files.h"
 #include "base/system_names.h"
+#include "chat/state_machine.h"
 #include "gateway/admin_socket.h"
+#include "gateway/core_on_loop.h"
 #include "gateway/gateway.h"
 #include "gateway/loop.h"
 #include "gateway/metrics.h"
@@ -38,8 +40,9 @@ namespace {
 constexpr int kCannotStart = 1;
 constexpr auto kGrace = std::chrono::milliseconds(2'000);  // for calls under way when the node stops
 
-node::ReplicaOptions replica_options(const Options& options) {
+node::ReplicaOptions replica_options(const Options& options, std::shared_ptr<gateway::Loop> loop) {
   node::ReplicaOptions replica;
+  replica.core_thread = gateway::core_on_loop(std::move(loop));
   replica.id = options.id;
   replica.data_folder = options.data_folder;
   for (const auto& peer : options.cluster) {
@@ -177,7 +180,7 @@ std::optional<int> run(const Options& options) {
       return fail(emptied.error());
     }
   }
-  auto replica = node::Replica::open(replica_options(options), *files, **transport);
+  auto replica = node::Replica::open(replica_options(options, loop), *files, **transport);
   if (!replica) {
     return fail(replica.error());
   }
@@ -211,6 +214,7 @@ int main(int argc, char** argv) {
     std::fprintf(leave.exit_code == 0 ? stdout : stderr, "%s\n", leave.text.c_str());
     return leave.exit_code;
   }
+  parley::chat::stop_counting_sqlite_memory();
   parley::parleyd::prepare_process();
   if (options->recover_alone) {
     return parley::parleyd::recover_alone(*options);

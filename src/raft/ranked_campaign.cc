@@ -42,6 +42,13 @@ void RankedCampaign::begin(const Core& core, const Member& lost, const Candidaci
   term_ = core.term();
 }
 
+// The other's request for votes waits for a sync of its disk, which may take longer than a step of rank.
+void RankedCampaign::give_way(std::int64_t now_us) {
+  if (due_us_) {
+    due_us_ = std::max(*due_us_, std::min(now_us + election_timeout_us_ / 5, last_turn_at_us_) + jitter_us());
+  }
+}
+
 bool RankedCampaign::take_turn(const Core& core, std::int64_t now_us) {
   if (!due_us_ || now_us < *due_us_) {
     return false;

@@ -21,6 +21,8 @@ class RankedCampaign {
 
   // The connection to `lost`, the leader, is dead; the core has been told to forget it.
   void begin(const Core& core, const Member& lost, const Candidacies& candidacies, std::int64_t now_us);
+  // It has granted another a pre-vote, and would only split the vote: its own turn comes later.
+  void give_way(std::int64_t now_us);
 
   // When take_turn() is to be called.
   [[nodiscard]] std::optional<std::int64_t> due_us() const { return due_us_; }

@@ -8,7 +8,7 @@ parley_test(gateway_test
 parley_test(gateway_grpc_test
   SOURCES admin_socket_test.cc grpc_test.cc health_test.cc
   DEPENDS parley_client parley_gateway parley_proto_grpc parley_test_service)
-parley_test(gateway_peer_test SOURCES peer_transport_test.cc DEPENDS parley_gateway gRPC::grpc++)
+parley_test(gateway_peer_test SOURCES core_on_loop_test.cc peer_transport_test.cc DEPENDS parley_gateway gRPC::grpc++)
 # To look at an object's type UBSan opens a pipe, and takes it for a wrong type where no file is left: that one test runs
 # without sanitizers only.
 if(NOT PARLEY_SANITIZER STREQUAL "")

@@ -57,6 +57,7 @@ class Witness : public node::PeerHandler {
   }
   void on_messages(const node::Speaker& from, std::vector<node::PeerMessage> messages) override {
     const std::scoped_lock lock(mutex);
+    signs_of_life += messages.empty() ? 1 : 0;
     for (const node::PeerMessage& message : messages) {
       if (const auto* write = std::get_if<node::ForwardWrite>(&message)) {
         received[from.member.id.value()].push_back(write->forward_id);
@@ -83,6 +84,7 @@ class Witness : public node::PeerHandler {
     return received[id].size();
   }
 
+  std::atomic<int> signs_of_life = 0;
   std::mutex mutex;
   std::vector<node::Hello> hellos;
   std::set<std::uint32_t> refused_ids;
@@ -145,6 +147,7 @@ TEST(PeerTransport, ManyLargeAnswersDoNotFillALink) {
   EXPECT_TRUE(a.send(2, 7));
   ASSERT_TRUE(wait_until([&] { return b.witness.received_from(1) == 1; }));
   ASSERT_TRUE(wait_until([&] { return answer(1024UL * 1024); })) << "there is room again";
+  EXPECT_GT(b.witness.signs_of_life, 0) << "while a large one came";
 }
 
 TEST(PeerTransport, WhatIsSentArrivesInOrder) {

@@ -11,6 +11,7 @@
 #include <optional>
 
 #include "node/stamped_entry.h"
+#include "node/write_router.h"
 #include "raft/codec.h"
 #include "tests/node/cluster.h"
 #include "tests/node/failing_vfs.h"
@@ -36,6 +37,7 @@ using ReadAnswer = std::optional<std::string>;  // the reason why there is none
 class HandOutlet final : public ApplyOutlet {
  public:
   explicit HandOutlet(const ApplyProgress& of) : progress(of) {}
+  void answer(WriteResults results) override { finish(results); }
   void reply(const RemoteWriter&, chat::CommandResult) override {}
   void replied() override {}
   void give_back(std::vector<PendingWritePtr> writes, std::vector<RemoteWriter>) override {

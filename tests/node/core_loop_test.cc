@@ -211,6 +211,35 @@ TEST_F(CoreLoopTest, WhoeverLeadsIsToldOfANodeThatIsToBeTakenIn) {
   EXPECT_THAT(ports_.told_of, Contains(Pair(4U, 3U)));
 }
 
+// Rule 10: a leader that hangs closes no connection.
+TEST_F(CoreLoopTest, ALeaderThatIsSilentForTenTicksIsReplaced) {
+  found_cluster();
+  for (int words = 0; words < 3; ++words) {
+    std::deque<CoreEvent> events;
+    events.push_back(word_of_leader(2, 5));
+    loop_.turn(std::move(events), now_);
+    for (int ticks = 0; ticks < 9; ++ticks) {
+      turn();
+    }
+    ASSERT_EQ(loop_.core().leader(), member(2));
+  }
+  std::deque<CoreEvent> stored;
+  stored.emplace_back(Persisted{ports_.last_batch});
+  turn(std::move(stored));
+  turn();
+  EXPECT_EQ(loop_.core().role(), raft::Role::pre_candidate);
+}
+
+TEST_F(CoreLoopTest, ALeaderWhoseBytesStillComeHasTheWholeElectionTimeout) {
+  found_cluster();
+  for (int ticks = 0; ticks < 14; ++ticks) {
+    std::deque<CoreEvent> events;
+    events.push_back(ticks == 0 ? word_of_leader(2, 5) : PeerSaid{.from = member(2)});
+    turn(std::move(events));
+  }
+  EXPECT_EQ(loop_.core().leader(), member(2));
+}
+
 // Many at once cost a follower less, and nobody waits for them.
 TEST_F(CoreLoopTest, AFollowerAppliesAtOnceOnlyWhereSomebodyWatches) {
   found_cluster();

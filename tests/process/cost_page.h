@@ -12,6 +12,7 @@ struct CostPage {
   std::atomic<std::uint64_t> allocations;
   std::atomic<std::uint64_t> socket_calls;  // to send, receive, or wait for either
   std::atomic<std::uint64_t> file_calls;    // to read, write or sync
+  std::atomic<std::uint64_t> frames;        // sent: of HTTP/2, and to other nodes
 };
 
 inline constexpr const char* kCostPageVariable = "PARLEY_TEST_COST_PAGE";

@@ -25,6 +25,7 @@ struct Cost {
   double allocations = 0;
   double socket_calls = 0;
   double file_calls = 0;
+  double frames = 0;
 };
 
 class CountedNode {
@@ -48,7 +49,8 @@ class CountedNode {
   [[nodiscard]] Cost so_far() const {
     return {.allocations = static_cast<double>(page_->allocations),
             .socket_calls = static_cast<double>(page_->socket_calls),
-            .file_calls = static_cast<double>(page_->file_calls)};
+            .file_calls = static_cast<double>(page_->file_calls),
+            .frames = static_cast<double>(page_->frames)};
   }
 
  private:
@@ -72,7 +74,8 @@ Cost cost_of(const CountedNode& node, int count, const Cost& idle, What what) {
   };
   return {.allocations = each(&Cost::allocations),
           .socket_calls = each(&Cost::socket_calls),
-          .file_calls = each(&Cost::file_calls)};
+          .file_calls = each(&Cost::file_calls),
+          .frames = each(&Cost::frames)};
 }
 
 // Heartbeats and ticks.
@@ -84,7 +87,8 @@ Cost idle_per_s(const CountedNode& node) {
   const Cost after = node.so_far();
   return {.allocations = (after.allocations - before.allocations) / seconds,
           .socket_calls = (after.socket_calls - before.socket_calls) / seconds,
-          .file_calls = (after.file_calls - before.file_calls) / seconds};
+          .file_calls = (after.file_calls - before.file_calls) / seconds,
+          .frames = (after.frames - before.frames) / seconds};
 }
 
 // One client, one message at a time: the dearest way, since nothing is shared with others.
@@ -115,11 +119,15 @@ TEST(CostSuite, ASendAsksForNoMoreThanItNeeds) {
     const CountedNode& counted = nodes.at(static_cast<std::size_t>(node - 1));
     const Cost idle = idle_per_s(counted);
     const Cost one = cost_of(counted, 400, idle, send);
-    fmt::print("node {}{}: {:.0f} allocations, {:.1f} calls of sockets, {:.1f} of files\n", node,
-               node == leader ? " leads" : "", one.allocations, one.socket_calls, one.file_calls);
+    fmt::print("node {}{}: {:.0f} allocations, {:.1f} calls of sockets, {:.1f} of files, {:.1f} frames\n",
+               node, node == leader ? " leads" : "", one.allocations, one.socket_calls, one.file_calls,
+               one.frames);
     EXPECT_LT(one.allocations, node == leader ? 300 : 110);
     EXPECT_LT(one.socket_calls, node == leader ? 28 : 15);
     EXPECT_LT(one.file_calls, 3);
+    // The leader: head, message and trailers; to each follower the entry, and that it is committed.
+    EXPECT_LT(one.frames, node == leader ? 9 : 3);
+    EXPECT_GT(counted.so_far().frames, 0);
   }
 }
 

@@ -6,7 +6,10 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include <array>
+#include <cstdint>
 #include <cstdlib>
+#include <string_view>
 
 #include "tests/process/cost_page.h"
 
@@ -33,7 +36,33 @@ CostPage& page() {
   return *mapped;
 }
 
+// A node writes whole frames, as long as the other end takes them (docs/architecture.md).
+void count_frames_for_nodes(int socket, const iovec& written) {
+  constexpr std::size_t kHeadBytes = 5;
+  static std::array<bool, 1024> is_for_node{};
+  std::string_view bytes(static_cast<const char*>(written.iov_base), written.iov_len);
+  bool& counts = is_for_node.at(static_cast<std::size_t>(socket));
+  counts = counts || bytes.starts_with("PARLEY NODE");
+  while (counts && bytes.size() >= kHeadBytes) {
+    std::uint32_t size_bytes = 0;
+    bytes.copy(reinterpret_cast<char*>(&size_bytes), sizeof size_bytes);
+    if (kHeadBytes + size_bytes > bytes.size()) {
+      return;  // the greeting, or the number is another socket's by now
+    }
+    ++page().frames;
+    bytes.remove_prefix(kHeadBytes + size_bytes);
+  }
+}
+
 }  // namespace
+
+// The allocator has one of its own, which does not pass through malloc.
+// NOLINTNEXTLINE(misc-new-delete-overloads,cert-dcl54-cpp)
+void* operator new(std::size_t size) {
+  static auto* const real = next<void*(std::size_t)>("_Znwm");
+  ++page().allocations;
+  return real(size);
+}
 
 // NOLINTBEGIN(cert-dcl37-c,cert-dcl51-cpp,bugprone-reserved-identifier): its names
 extern "C" {
@@ -44,8 +73,16 @@ void* malloc(std::size_t size) {
   return real(size);
 }
 
+ssize_t nghttp2_session_mem_send(void* session, const std::uint8_t** frame) {
+  static auto* const real = next<ssize_t(void*, const std::uint8_t**)>("nghttp2_session_mem_send");
+  const ssize_t size = real(session, frame);
+  page().frames += size > 0 ? 1 : 0;
+  return size;
+}
+
 ssize_t sendmsg(int socket, const msghdr* message, int flags) {
   static auto* const real = next<ssize_t(int, const msghdr*, int)>("sendmsg");
+  count_frames_for_nodes(socket, *message->msg_iov);
   ++page().socket_calls;
   return real(socket, message, flags);
 }

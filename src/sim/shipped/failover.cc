@@ -92,8 +92,12 @@ std::optional<Duration> leader_among_the_ill_stays(std::uint64_t seed) {
   followers[0]->fill_state_disk(true);
   followers[1]->stall_disk(kHangs);
   cluster.run_for(Duration(50'000));
-  const Time since = cluster.scheduler.now();
   calm.leader().fill_state_disk(true);
+  // It finds out with its next commit.
+  if (!cluster.run_until([&] { return !calm.leader().status().trouble.empty(); }, kWithin)) {
+    return std::nullopt;
+  }
+  const Time since = cluster.scheduler.now();
   if (!cluster.run_until([&] { return !calm.leader().status().is_leader; }, kWithin)) {
     return std::nullopt;
   }

@@ -135,6 +135,7 @@ class ShippedNode::Life final : public node::CorePorts, public node::ApplyOutlet
   [[nodiscard]] node::FoundingSecrets make_secrets() override;
 
   // ApplyOutlet
+  void answer(node::WriteResults results) override { post(std::move(results)); }
   void reply(const node::RemoteWriter& writer, chat::CommandResult result) override {
     static_cast<void>(send(writer.origin.id, node::ForwardReply{writer.forward_id, std::move(result)}));
   }

@@ -1,0 +1,82 @@
+#include "gateway/core_on_loop.h"
+
+#include <boost/asio/io_context.hpp>
+#include <boost/asio/steady_timer.hpp>
+#include <utility>
+
+namespace parley::gateway {
+namespace {
+
+// All but `loop_` is the loop's thread's. What is left on the loop after end() finds nobody, or no turn.
+class CoreOnLoop final : public node::CoreThread, public std::enable_shared_from_this<CoreOnLoop> {
+ public:
+  explicit CoreOnLoop(std::shared_ptr<Loop> loop) : loop_(std::move(loop)), timer_(loop_->context()) {}
+
+  void begin(Turn turn) override {
+    loop_->run([&] {
+      turn_ = std::move(turn);
+      wake();
+    });
+  }
+  void wake() override {
+    if (!is_this_thread()) {
+      loop_->post(if_alive(&CoreOnLoop::wake));
+    } else if (!std::exchange(is_awake_, true)) {
+      loop_->at_end_of_turn(if_alive(&CoreOnLoop::take_turn));
+    }
+  }
+  [[nodiscard]] bool is_this_thread() const override { return loop_->on_own_thread(); }
+  void end() override {
+    loop_->run([this] {
+      turn_ = nullptr;
+      timer_.cancel();
+    });
+  }
+
+ private:
+  [[nodiscard]] Loop::Task if_alive(void (CoreOnLoop::*step)()) {
+    return [weak = weak_from_this(), step] {
+      if (const auto self = weak.lock()) {
+        (*self.*step)();
+      }
+    };
+  }
+
+  // A timer that rings too early is left as it is: setting it costs more than a turn with nothing to do.
+  void take_turn() {
+    is_awake_ = false;
+    if (!turn_) {
+      return;
+    }
+    const auto [next, lull] = turn_();
+    loop_->rest_after_turn(lull);
+    if (next >= rings_at_) {
+      return;
+    }
+    rings_at_ = next;
+    timer_.expires_at(next);
+    timer_.async_wait([ring = if_alive(&CoreOnLoop::ring)](const boost::system::error_code& error) mutable {
+      if (!error) {
+        ring();
+      }
+    });
+  }
+  void ring() {
+    rings_at_ = node::SteadyTime::max();
+    wake();
+  }
+
+  const std::shared_ptr<Loop> loop_;
+  boost::asio::steady_timer timer_;
+  node::SteadyTime rings_at_ = node::SteadyTime::max();
+  Turn turn_;
+  bool is_awake_ = false;
+};
+
+}  // namespace
+
+std::shared_ptr<node::CoreThread> core_on_loop(std::shared_ptr<Loop> loop) {
+  return std::make_shared<CoreOnLoop>(std::move(loop));
+}
+
+}  // namespace parley::gateway
