@@ -2,10 +2,11 @@
 """What a cluster costs as it fills: messages of 200 bytes through three nodes, 64 clients at a time.
 
     growth.py BUILD [--messages N] [--step-seconds S] [--svg FILE]
+    growth.py BUILD --minutes M
 
 Prints, for every million, sends a second and p99, and of the largest node its log, its state and its memory. Halfway a
 fourth node joins: how long it takes, what it receives, what others' sends take meanwhile. At the end each node is started
-anew. --svg draws it over the messages."""
+anew. --svg draws it over the messages. --minutes: only the load, for so long, and a line every five minutes."""
 import argparse
 import re
 import statistics
@@ -117,6 +118,17 @@ def fill(cluster, messages, step_s):
     return steps
 
 
+def endure(cluster: Cluster, minutes: int, step_s: int) -> None:
+    messages = 0
+    with Load(cluster, step_s) as load:
+        for minute in range(5, minutes + 5, 5):
+            steps = [load.step() | look(cluster) for _ in range(max(1, 5 * 60 // step_s))]
+            messages += sum(step["rate"] for step in steps) * step_s
+            memory, log = (max(step[key] for step in steps) for key in ("memory_mib", "log_mib"))
+            print(f"minute {minute:3}: {messages:>11,} messages; at most: memory {memory:.0f} MiB, log {log:.0f} MiB; "
+                  f"{describe(steps)}", flush=True)
+
+
 def draw(steps, file):
     """Small multiples: each curve has its own scale, from 0."""
     width, height, gap = 320, 130, 60
@@ -144,11 +156,15 @@ def main():
     parser.add_argument("build", type=Path)
     parser.add_argument("--messages", type=int, default=10 * MILLION)
     parser.add_argument("--step-seconds", type=int, default=10)
+    parser.add_argument("--minutes", type=int)
     parser.add_argument("--svg", type=Path)
     arguments = parser.parse_args()
     with tempfile.TemporaryDirectory(prefix="parley-growth-") as folder, \
             Cluster(arguments.build.resolve(), folder, 3) as cluster:
         cluster.start()
+        if arguments.minutes:
+            endure(cluster, arguments.minutes, arguments.step_seconds)
+            return
         steps = fill(cluster, arguments.messages, arguments.step_seconds)
         for node in list(cluster.running):
             cluster.running[node].terminate()

@@ -8,6 +8,7 @@ import shutil
 import subprocess
 import sys
 import urllib.request
+from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from pathlib import Path
@@ -25,7 +26,26 @@ RABBITMQ = Path("/usr/lib/rabbitmq/bin")  # those in the path want to run as a u
 class Cluster:
     """One that takes writes."""
     servers: list[str]  # HOST:PORT for clients, the leader first
-    processes: list[int]
+    processes: list[int]  # in the same order
+
+    def cpu_by_thread(self) -> Counter[str]:
+        """Ticks so far, by "leader/NAME" and "followers/NAME". Threads that have ended are named "ended"."""
+        ticks: Counter[str] = Counter()
+        for process in self.processes:
+            role = "leader" if process == self.processes[0] else "followers"
+            ticks[f"{role}/ended"] += name_and_ticks(Path(f"/proc/{process}"))[1]
+            for name, own in map(name_and_ticks, Path(f"/proc/{process}/task").glob("*")):
+                ticks[f"{role}/{name}"] += own
+                ticks[f"{role}/ended"] -= own
+        return ticks
+
+
+def name_and_ticks(task: Path) -> tuple[str, int]:
+    try:
+        name, _, rest = (task / "stat").read_text().partition("(")[2].rpartition(")")
+    except OSError:
+        return "ended", 0
+    return name, sum(map(int, rest.split()[11:13]))
 
 
 class Processes:
@@ -76,8 +96,9 @@ class Processes:
         return [process.pid for process in self.running.values()]
 
 
-def leader_first(ports: Sequence[int], leader: int) -> list[str]:
-    return [f"127.0.0.1:{port}" for port in sorted(ports, key=lambda port: port != leader)]
+def leader_first(ports: Sequence[int], leader: int, processes: Sequence[int]) -> Cluster:
+    nodes = sorted(zip(ports, processes, strict=True), key=lambda node: node[0] != leader)
+    return Cluster([f"127.0.0.1:{port}" for port, _ in nodes], [process for _, process in nodes])
 
 
 @contextlib.contextmanager
@@ -98,7 +119,7 @@ def parley(program: Path, folder: Path, count: int) -> Iterator[Cluster]:
                      if (found := re.search(r"^parley_leader_id (\d+)", nodes.get(port, "/metrics"), re.MULTILINE))}
             return client[int(known.pop()) - 1] if len(known) == 1 and known != {"0"} else 0
 
-        yield Cluster(leader_first(client, wait_until(leader, "Parley has a leader", START_PATIENCE_S)), nodes.ids())
+        yield leader_first(client, wait_until(leader, "Parley has a leader", START_PATIENCE_S), nodes.ids())
 
 
 @contextlib.contextmanager
@@ -119,7 +140,7 @@ def etcd(folder: Path, count: int) -> Iterator[Cluster]:
                 return 0
             return next((port for port in client if "\netcd_server_is_leader 1\n" in nodes.get(port, "/metrics")), 0)
 
-        yield Cluster(leader_first(client, wait_until(leader, "etcd has a leader", START_PATIENCE_S)), nodes.ids())
+        yield leader_first(client, wait_until(leader, "etcd has a leader", START_PATIENCE_S), nodes.ids())
 
 
 @contextlib.contextmanager

@@ -66,13 +66,16 @@ class GrpcTarget : public Target {
       return std::nullopt;
     }
     const Call& call = *static_cast<const Call*>(tag);
-    return Ended{.client = call.client, .error = call.status.ok() ? "" : describe(call.status)};
+    return Ended{.client = call.client,
+                 .error = call.status.ok() ? error_in(call.response) : describe(call.status)};
   }
 
  protected:
   // Fills the request, which still is the client's last one, and begins the call.
   [[nodiscard]] virtual Reader call_server(std::size_t client, grpc::ClientContext& context, Request& request,
                                            grpc::CompletionQueue& queue) = 0;
+  // Of a call that succeeded; empty: none.
+  [[nodiscard]] virtual std::string error_in(const Response& /*response*/) const { return ""; }
 
  private:
   struct Call {

@@ -28,16 +28,19 @@
 namespace parley::bench {
 namespace {
 
+constexpr std::size_t kMostClients = 10'000;
+
 struct Load {
   std::size_t clients = 0;
   std::size_t servers = 0;  // the first so many of those that are named
+  std::size_t writes_per_call = 1;
 };
 
 struct Flags {
   std::string product;
   std::vector<std::string> servers;
   std::vector<pid_t> processes;
-  std::size_t most_clients = 64;
+  std::size_t accounts = 64;
   std::size_t body_size_bytes = 200;
   int seconds = 8;
   int warmup_seconds = 2;
@@ -56,7 +59,7 @@ std::expected<MakeTarget, std::string> prepare(const Flags& flags) {
     }
     return make_rabbitmq_target;
   }
-  auto accounts = register_accounts(flags.servers, flags.most_clients);
+  auto accounts = register_accounts(flags.servers, flags.accounts);
   if (!accounts) {
     return std::unexpected(std::move(accounts.error()));
   }
@@ -100,15 +103,18 @@ std::optional<std::string> print_load(const Flags& flags, const Load& load, cons
   const auto named = flags.servers.begin();
   const auto target = make_target({.servers = {named, named + static_cast<std::ptrdiff_t>(load.servers)},
                                    .clients = load.clients,
-                                   .body_size_bytes = flags.body_size_bytes});
+                                   .body_size_bytes = flags.body_size_bytes,
+                                   .writes_per_call = load.writes_per_call});
   if (!target) {
     return target.error();
   }
   ClosedLoop loop(**target, load.clients);
   (void)loop.run(std::chrono::seconds(flags.warmup_seconds));
   const double before_us = cpu_us(flags.processes);
+  const double own_before_us = cpu_us({::getpid()});
   Stretch stretch = loop.run(std::chrono::seconds(flags.seconds));
   const double after_us = cpu_us(flags.processes);
+  const double own_us = cpu_us({::getpid()}) - own_before_us;
   if (before_us < 0 || after_us < 0) {
     return "a node has ended under load";
   }
@@ -120,25 +126,26 @@ std::optional<std::string> print_load(const Flags& flags, const Load& load, cons
   if (stretch.failed > 0) {
     fmt::print(stderr, "{}\n", failures);
   }
-  const auto operations = static_cast<double>(stretch.durations.size());
-  fmt::print(
-      R"({{"operations_per_s": {:.1f}, "p50_ms": {:.3f}, "p99_ms": {:.3f}, "cpu_us": {:.1f}, "failed": {}}})"
-      "\n",
-      operations / std::chrono::duration<double>(stretch.length).count(), stretch.quantile_ms(0.5),
-      stretch.quantile_ms(0.99), (after_us - before_us) / operations, stretch.failed);
+  const auto operations = static_cast<double>(stretch.durations.size() * load.writes_per_call);
+  fmt::print(R"({{"operations_per_s": {:.1f}, "p50_ms": {:.3f}, "p99_ms": {:.3f}, "cpu_us": {:.1f}, )"
+             R"("clients_cpu_us": {:.1f}, "failed": {}}})"
+             "\n",
+             operations / std::chrono::duration<double>(stretch.length).count(), stretch.quantile_ms(0.5),
+             stretch.quantile_ms(0.99), (after_us - before_us) / operations, own_us / operations,
+             stretch.failed);
   std::fflush(stdout);
   return std::nullopt;
 }
 
-// CLIENTS:SERVERS, or nothing.
+// CLIENTS SERVERS WRITES, or nothing.
 std::optional<Load> parse_load(const std::string& text, const Flags& flags) {
   std::istringstream words(text);
   Load load;
-  char colon = 0;
-  words >> load.clients >> colon >> load.servers;
-  const bool whole = words && words.eof() && colon == ':';
-  const bool possible = load.clients >= 1 && load.clients <= flags.most_clients && load.servers >= 1 &&
-                        load.servers <= flags.servers.size();
+  words >> load.clients >> load.servers >> load.writes_per_call;
+  const bool whole = words && words.eof();
+  const bool possible = load.clients >= 1 && load.clients <= kMostClients && load.servers >= 1 &&
+                        load.servers <= flags.servers.size() && load.writes_per_call >= 1 &&
+                        (load.writes_per_call == 1 || flags.product == "parley");
   return whole && possible ? std::optional(load) : std::nullopt;
 }
 
@@ -155,7 +162,7 @@ std::optional<std::string> run(const Flags& flags) {
     const auto load = parse_load(line, flags);
     if (!load) {
       return fmt::format("'{}' is no load for {} servers and at most {} clients", line, flags.servers.size(),
-                         flags.most_clients);
+                         kMostClients);
     }
     if (auto wrong = print_load(flags, *load, *make_target)) {
       return wrong;
@@ -171,14 +178,16 @@ int main(int argc, char** argv) {
   parley::bench::Flags flags;
   CLI::App app(
       "Loads a running cluster of Parley or of a peer; see peers.py. Each line of the input is a load,\n"
-      "CLIENTS:SERVERS: so many clients, spread over the first so many servers.");
+      "CLIENTS SERVERS WRITES: so many clients, on the first so many servers, with so many writes in a "
+      "call.");
   app.add_option("--product", flags.product, "what runs there")
       ->required()
       ->check(CLI::IsMember({"parley", "etcd", "rabbitmq"}));
   app.add_option("--servers", flags.servers, "HOST:PORT,… of the nodes")->delimiter(',')->required();
   app.add_option("--processes", flags.processes, "ids of the nodes' processes, for their CPU time")
       ->delimiter(',');
-  app.add_option("--clients", flags.most_clients, "at most, of any load")->check(CLI::Range(1, 10'000));
+  app.add_option("--accounts", flags.accounts, "of Parley, which the clients share")
+      ->check(CLI::Range(1, 10'000));
   app.add_option("--body-bytes", flags.body_size_bytes, "of each operation")->check(CLI::Range(1, 16'384));
   app.add_option("--seconds", flags.seconds, "of each load that are measured")->check(CLI::Range(1, 86'400));
   app.add_option("--warmup-seconds", flags.warmup_seconds, "before them")->check(CLI::Range(0, 86'400));

@@ -8,6 +8,7 @@
 #include <future>
 #include <iterator>
 #include <random>
+#include <type_traits>
 #include <utility>
 
 #include "base/uuid7.h"
@@ -70,29 +71,55 @@ std::expected<std::vector<Account>, std::string> register_at(const std::string& 
   return accounts;
 }
 
-class ParleyTarget final : public GrpcTarget<api::SendMessageRequest, api::SendMessageResponse> {
+template <class Request, class Response>
+class ParleyTarget final : public GrpcTarget<Request, Response> {
  public:
   ParleyTarget(const TargetFlags& flags, const std::vector<Account>& accounts)
-      : GrpcTarget(flags.clients), accounts_(accounts), body_size_bytes_(flags.body_size_bytes) {
+      : GrpcTarget<Request, Response>(flags.clients), accounts_(accounts), flags_(flags) {
     for (const auto& channel : channels_of_clients(flags)) {
       stubs_.push_back(api::MessageService::NewStub(channel));
     }
   }
 
  private:
-  [[nodiscard]] Reader call_server(std::size_t client, grpc::ClientContext& context,
-                                   api::SendMessageRequest& request, grpc::CompletionQueue& queue) override {
-    context.AddMetadata("authorization", "Bearer " + accounts_[client].token);
+  static constexpr bool kSendsMany = std::is_same_v<Request, api::SendMessagesRequest>;
+
+  [[nodiscard]] GrpcTarget<Request, Response>::Reader call_server(std::size_t client,
+                                                                  grpc::ClientContext& context,
+                                                                  Request& request,
+                                                                  grpc::CompletionQueue& queue) override {
+    context.AddMetadata("authorization", "Bearer " + accounts_[client % accounts_.size()].token);
+    if constexpr (kSendsMany) {
+      request.clear_messages();
+      for (std::size_t i = 0; i < flags_.writes_per_call; ++i) {
+        fill(*request.add_messages(), client);
+      }
+      return stubs_[client]->AsyncSendMessages(&context, request, &queue);
+    } else {
+      fill(request, client);
+      return stubs_[client]->AsyncSendMessage(&context, request, &queue);
+    }
+  }
+  [[nodiscard]] std::string error_in(const Response& response) const override {
+    if constexpr (kSendsMany) {
+      for (const api::SendResult& result : response.results()) {
+        if (result.has_failure()) {
+          return "one of its messages: " + result.failure().message();
+        }
+      }
+    }
+    return "";
+  }
+  void fill(api::SendMessageRequest& request, std::size_t client) {
     request.set_recipient(accounts_[ids_.below(accounts_.size())].name);
-    request.set_body(std::string(body_size_bytes_, static_cast<char>('a' + client % 26)));
+    request.set_body(std::string(flags_.body_size_bytes, static_cast<char>('a' + client % 26)));
     request.set_request_id(ids_.new_request_id());
-    return stubs_[client]->AsyncSendMessage(&context, request, &queue);
   }
 
-  std::vector<Account> accounts_;                                  // by client; there may be more
+  std::vector<Account> accounts_;                                  // clients share them
   std::vector<std::unique_ptr<api::MessageService::Stub>> stubs_;  // by client
   Ids ids_;
-  std::size_t body_size_bytes_;
+  TargetFlags flags_;
 };
 
 }  // namespace
@@ -116,7 +143,11 @@ std::expected<std::vector<Account>, std::string> register_accounts(const std::ve
 }
 
 MadeTarget make_parley_target(const TargetFlags& flags, const std::vector<Account>& accounts) {
-  return std::make_unique<ParleyTarget>(flags, accounts);
+  if (flags.writes_per_call > 1) {
+    return std::make_unique<ParleyTarget<api::SendMessagesRequest, api::SendMessagesResponse>>(flags,
+                                                                                               accounts);
+  }
+  return std::make_unique<ParleyTarget<api::SendMessageRequest, api::SendMessageResponse>>(flags, accounts);
 }
 
 }  // namespace parley::bench

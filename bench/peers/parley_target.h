@@ -1,4 +1,4 @@
-// Parley: an operation is a SendMessage, from an account of each client to a random one of the others'.
+// Parley: an operation is a SendMessage or SendMessages, from the client's account to random ones.
 // Owned by: main, its thread alone.
 #pragma once
 
@@ -20,7 +20,6 @@ struct Account {
 [[nodiscard]] std::expected<std::vector<Account>, std::string> register_accounts(
     const std::vector<std::string>& servers, std::size_t count);
 
-// As many accounts as clients, or more.
 [[nodiscard]] MadeTarget make_parley_target(const TargetFlags& flags, const std::vector<Account>& accounts);
 
 }  // namespace parley::bench

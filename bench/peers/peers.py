@@ -1,11 +1,12 @@
 #!/usr/bin/env python3
 """Parley beside etcd and RabbitMQ, on this machine: durable writes of 200 bytes, by the same clients.
 
-    peers.py [BUILD] [--only etcd] [--parleyd PATH]... [--loads leader,spread,single] [--json FILE]
+    peers.py [BUILD] [--only etcd] [--parleyd PATH]... [--loads leader,spread,single,many] [--json FILE]
 
 All clusters run all the time, and are loaded in turns. Every second round goes backwards, so that whoever comes first is
 not always the same. Prints the medians of the rounds, and the median, least and most of the ratios within a round: trust
-those on a noisy machine, and let it take more and shorter turns. CPU is that of all nodes, for one operation.
+those on a noisy machine, and let it take more and shorter turns. CPU is that of all nodes for one write, and
+beside it that of the clients, which share the machine. plots.py draws what --json has written.
 
 Two builds of Parley are compared by naming both; the ratio is the later one's to the first:
 
@@ -26,13 +27,15 @@ from pathlib import Path
 from typing import Self
 
 import clusters
+import filled
 
 ROOT = Path(__file__).resolve().parents[2]
 PEERS = {"etcd": clusters.etcd, "rabbitmq": clusters.rabbitmq}
-SHOWN = {"operations_per_s": "operations/s", "p50_ms": "p50, ms", "p99_ms": "p99, ms", "cpu_us": "CPU, µs"}
-DIGITS = {"operations_per_s": 0, "p50_ms": 2, "p99_ms": 1, "cpu_us": 0}
+SHOWN = {"operations_per_s": "operations/s", "p50_ms": "p50, ms", "p99_ms": "p99, ms", "cpu_us": "CPU, µs",
+         "clients_cpu_us": "clients' CPU, µs"}
+DIGITS = {"operations_per_s": 0, "p50_ms": 2, "p99_ms": 1, "cpu_us": 0, "clients_cpu_us": 0}
 
-Figures = dict[str, float]  # by the names of SHOWN
+Figures = dict[str, float]  # by the names of SHOWN; "cpu_us/leader/apply" and so on: by role and thread
 
 
 @dataclass(frozen=True)
@@ -48,12 +51,15 @@ class Load:
     title: str
     clients: int
     spread: bool  # over all nodes; else all at the leader
+    writes_per_call: int = 1  # a peer has a client for each of them
 
 
 def loads(clients: int) -> dict[str, Load]:
     return {"leader": Load(f"{clients} clients at the leader", clients, False),
             "spread": Load(f"{clients} clients spread over the nodes", clients, True),
-            "single": Load("1 client at the leader", 1, False)}
+            "single": Load("1 client at the leader", 1, False),
+            "many": Load("1,024 at once; Parley: 128 a call", 8, False, 128)} | {
+            str(count): Load(f"{count} clients at the leader", count, False) for count in (4, 16, 256, 1024)}
 
 
 def contestants(programs: list[Path], peers: list[str], folder: Path) -> list[Contestant]:
@@ -72,9 +78,11 @@ class Loader:
 
     def __init__(self, program: Path, contestant: Contestant, cluster: clusters.Cluster, arguments: argparse.Namespace) -> None:
         self.name = contestant.name
+        self.product = contestant.product
+        self.cluster = cluster
         self.process = subprocess.Popen(
             [program, "--product", contestant.product, "--servers", ",".join(cluster.servers),
-             "--processes", ",".join(map(str, cluster.processes)), "--clients", str(arguments.clients),
+             "--processes", ",".join(map(str, cluster.processes)), "--accounts", str(arguments.clients),
              "--seconds", str(arguments.seconds), "--warmup-seconds", str(arguments.warmup_seconds)],
             stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
 
@@ -94,10 +102,13 @@ class Loader:
 
     def measure(self, load: Load, nodes: int) -> Figures:
         assert self.process.stdin
-        self.process.stdin.write(f"{load.clients}:{nodes if load.spread else 1}\n")
+        writes = load.writes_per_call if self.product == "parley" else 1
+        before = self.cluster.cpu_by_thread()
+        self.process.stdin.write(f"{load.clients * load.writes_per_call // writes} {nodes if load.spread else 1} {writes}\n")
         self.process.stdin.flush()
         figures: Figures = json.loads(self.answer())
-        return figures
+        spent = self.cluster.cpu_by_thread() - before
+        return figures | {f"cpu_us/{part}": figures["cpu_us"] * ticks / spent.total() for part, ticks in spent.items()}
 
 
 def pairs(all_of_them: list[Contestant]) -> list[tuple[str, str]]:
@@ -145,6 +156,8 @@ def run(arguments: argparse.Namespace, folder: Path) -> dict[str, object]:
     program = folder / "peer_load"
     shutil.copy(arguments.build / "peer_load", program)
     everyone = contestants(arguments.parleyd or [arguments.build / "parleyd"], arguments.peers, folder)
+    if arguments.filled:
+        everyone.append(Contestant("filled", "parley", everyone[0].program, partial(filled.parley, folder / "parleyd-1")))
     chosen = [loads(arguments.clients)[name] for name in arguments.loads]
     with ExitStack() as running:
         loaders = []
@@ -179,11 +192,13 @@ def parse() -> argparse.Namespace:
                         help="has peer_load, and parleyd unless --parleyd names one (default: build/release)")
     parser.add_argument("--parleyd", type=Path, action="append", metavar="PATH", help="compare this one; may be given several times")
     parser.add_argument("--only", choices=[*PEERS, "parley"], help="beside Parley only this one; parley: none")
+    parser.add_argument("--filled", action="store_true",
+                        help="also a Parley with 100,000 accounts and 10 million messages (ten minutes, 4 GB a node)")
     parser.add_argument("--nodes", type=int, choices=[3, 5], default=3)
     parser.add_argument("--clients", type=positive, default=64, metavar="N",
                         help="each with one operation in flight (default 64)")
-    parser.add_argument("--loads", type=lambda text: text.split(","), default=list(loads(1)), metavar="LOAD,...",
-                        help=f"of {','.join(loads(1))} (default: all)")
+    parser.add_argument("--loads", type=lambda text: text.split(","), default=list(loads(1))[:4], metavar="LOAD,...",
+                        help=f"of {','.join(loads(1))} (default: the first four)")
     parser.add_argument("--rounds", type=positive, default=5, metavar="N", help="default 5")
     parser.add_argument("--seconds", type=positive, default=8, metavar="S", help="of each turn (default 8)")
     parser.add_argument("--warmup-seconds", type=positive, default=2, metavar="S", help="before them, not counted (default 2)")

@@ -34,6 +34,7 @@ struct TargetFlags {
   std::vector<std::string> servers;  // HOST:PORT; client i is served by the i-th, round and round
   std::size_t clients = 0;
   std::size_t body_size_bytes = 0;
+  std::size_t writes_per_call = 1;  // more: Parley alone
 };
 
 // A target that is ready for its first operation, or why there is none.
