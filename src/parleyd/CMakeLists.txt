@@ -3,7 +3,3 @@ parley_library(parley_parleyd
   DEPENDS parley_base parley_chat parley_node parley_wal CLI11::CLI11 tomlplusplus::tomlplusplus spdlog::spdlog fmt::fmt)
 target_compile_definitions(parley_parleyd PUBLIC PARLEY_VERSION="${PROJECT_VERSION}")
 parley_program(parleyd SOURCES main.cc DEPENDS parley_parleyd parley_gateway)
-# Not jemalloc, which gains as much and hangs under libfaketime. A sanitizer has an allocator of its own.
-if(PARLEY_SANITIZER STREQUAL "")
-  target_link_libraries(parleyd PRIVATE mimalloc)
-endif()
