@@ -1,5 +1,5 @@
 // Applier: runs committed entries on the state machine, in order, and nothing else does (docs/protocol.md,
-// rule 3). The result of a write goes out when its statement has run; the transaction is committed later:
+// rule 3). The result of a write goes out when it is decided; the transaction is committed later:
 // when a read needs it, or after some time or entries. An error of the disk or of SQLite stops applying on
 // this node: whoever waits is given back to find another leader, and the state is opened again now and then
 // and brought up to date from the log. Passive. Owned by: the apply thread, which alone touches it.
