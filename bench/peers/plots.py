@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Draws throughput against latency, and the cost of a send by part.
 
-    peers.py --loads single,4,16,leader,256,1024,spread,many --json FIGURES
+    peers.py --only etcd --loads single,16,leader,256,spread,many --seconds 3 --warmup-seconds 1 --json FIGURES
     plots.py FIGURES docs/images/sends.svg"""
 import argparse
 import json
