@@ -3,3 +3,8 @@ parley_library(parley_parleyd
   DEPENDS parley_base parley_chat parley_node parley_wal CLI11::CLI11 tomlplusplus::tomlplusplus spdlog::spdlog fmt::fmt)
 target_compile_definitions(parley_parleyd PUBLIC PARLEY_VERSION="${PROJECT_VERSION}")
 parley_program(parleyd SOURCES main.cc DEPENDS parley_parleyd parley_gateway)
+# Not jemalloc or mimalloc, which gain as much and hang under libfaketime. A sanitizer has an allocator of its own.
+if(PARLEY_SANITIZER STREQUAL "")
+  pkg_check_modules(tcmalloc REQUIRED IMPORTED_TARGET libtcmalloc_minimal)
+  target_link_libraries(parleyd PRIVATE PkgConfig::tcmalloc)
+endif()

@@ -56,6 +56,14 @@ void count_frames_for_nodes(int socket, const iovec& written) {
 
 }  // namespace
 
+// The allocator has one of its own, which does not pass through malloc.
+// NOLINTNEXTLINE(misc-new-delete-overloads,cert-dcl54-cpp)
+void* operator new(std::size_t size) {
+  static auto* const real = next<void*(std::size_t)>("_Znwm");
+  ++page().allocations;
+  return real(size);
+}
+
 // NOLINTBEGIN(cert-dcl37-c,cert-dcl51-cpp,bugprone-reserved-identifier): its names
 extern "C" {
 
