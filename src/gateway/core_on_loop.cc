@@ -48,8 +48,7 @@ class CoreOnLoop final : public node::CoreThread, public std::enable_shared_from
     if (!turn_) {
       return;
     }
-    const auto [next, lull] = turn_();
-    loop_->rest_after_turn(lull);
+    const auto next = turn_();
     if (next >= rings_at_) {
       return;
     }

@@ -1,6 +1,5 @@
 #include "gateway/loop.h"
 
-#include <poll.h>
 #include <sys/eventfd.h>
 
 #include <boost/asio/io_context.hpp>
@@ -18,7 +17,6 @@ namespace {
 
 // Then the core has its turn, and what is to be said is sent, however many sockets are ready.
 constexpr std::chrono::milliseconds kLongestTurn{3};
-constexpr std::chrono::microseconds kShortestRest{150};  // the kernel adds up to 50 µs
 
 }  // namespace
 
@@ -121,21 +119,7 @@ void Loop::serve() {
     while (context_->poll_one() > 0 && std::chrono::steady_clock::now() < until) {
     }
     end_turn();
-    rest();
   }
-}
-
-void Loop::rest() {
-  const std::chrono::nanoseconds time = std::exchange(rest_, {});
-  if (time < kShortestRest) {
-    return;
-  }
-  if (const std::scoped_lock lock(mutex_); !tasks_.empty()) {
-    return;
-  }
-  pollfd bell{.fd = bell_->event.native_handle(), .events = POLLIN, .revents = 0};
-  const timespec most{.tv_sec = 0, .tv_nsec = time.count()};
-  ::ppoll(&bell, 1, &most, nullptr);
 }
 
 void Loop::end_turn() {

@@ -46,10 +46,6 @@ class Loop : public service::Executor {
   // say on one connection leaves together. The loop's thread alone.
   void at_end_of_turn(Task task) { turn_end_.push_back(std::move(task)); }
 
-  // Sockets are left alone for so long, unless something is posted: what trickles in is then read at once,
-  // and wakes nobody. The loop's thread alone.
-  void rest_after_turn(std::chrono::microseconds time) { rest_ = time; }
-
   // Runs what was posted before, and ends the thread. Not from the loop's thread.
   void stop();
 
@@ -60,7 +56,6 @@ class Loop : public service::Executor {
   void wait_for_bell();
   void run_tasks();
   void end_turn();
-  void rest();
 
   std::unique_ptr<boost::asio::io_context> context_;
   std::unique_ptr<Bell> bell_;
@@ -68,7 +63,6 @@ class Loop : public service::Executor {
   std::vector<Task> tasks_;
   bool stopped_ = false;
   std::vector<Task> turn_end_;
-  std::chrono::microseconds rest_{0};
   std::atomic<std::thread::id> own_thread_;  // told by itself: others ask while it is started and joined
   std::thread thread_;
 };

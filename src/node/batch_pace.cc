@@ -11,7 +11,6 @@ constexpr std::size_t kEnoughWriters = 128;  // a larger batch saves little more
 constexpr std::chrono::milliseconds kCountHolds{1000};
 constexpr std::chrono::milliseconds kLowerCountHolds{
     50};  // it may have met a moment in which all stood still
-constexpr std::chrono::microseconds kLongestLull{500};
 
 // A little less than half: some are always on their way.
 std::size_t share_of(std::size_t writers) {
@@ -31,27 +30,20 @@ std::size_t BatchPace::awaited(const Waiting& waiting, SteadyTime now) const {
 }
 
 bool BatchPace::lets_go(const Waiting& waiting, SteadyTime now) {
-  lull_ = {};
   if (waiting.writes == 0) {
     return false;
   }
   since_ = since_.value_or(now);
-  const auto waited = std::chrono::duration_cast<std::chrono::microseconds>(now - *since_);
+  const auto waited = now - *since_;
   const std::size_t wanted = awaited(waiting, now);
-  if (waited < kLongestGathering && waiting.writes < kMostGathered) {
-    if (waiting.is_batch_under_way) {
-      return false;
-    }
-    if (waiting.writes < wanted) {
-      lull_ = std::min(kLongestLull, write_every_ * static_cast<int>(wanted - waiting.writes));
-      return false;
-    }
+  if (waited < kLongestGathering && waiting.writes < kMostGathered &&
+      (waiting.is_batch_under_way || waiting.writes < wanted)) {
+    return false;
   }
   if (wanted == kEnoughWriters || waiting.writes < wanted) {
     count_holds_until_ = now + (waiting.writes < writers_ * 3 / 4 ? kLowerCountHolds : kCountHolds);
     writers_ = waiting.writes;
   }
-  write_every_ = waited / static_cast<int>(waiting.writes);
   since_.reset();
   return true;
 }

@@ -28,8 +28,6 @@ class BatchPace {
   [[nodiscard]] bool lets_go(const Waiting& waiting, SteadyTime now);
   // When it lets go whatever has come; nothing: nothing waits.
   [[nodiscard]] std::optional<SteadyTime> latest() const;
-  // For so long nothing is expected but more writes, which cost less where they are taken together.
-  [[nodiscard]] std::chrono::microseconds lull() const { return lull_; }
 
  private:
   [[nodiscard]] std::size_t awaited(const Waiting& waiting, SteadyTime now) const;
@@ -37,8 +35,6 @@ class BatchPace {
   std::optional<SteadyTime> since_;  // writes wait
   std::size_t writers_ = 0;
   SteadyTime count_holds_until_;
-  std::chrono::microseconds write_every_{0};  // of the last batch
-  std::chrono::microseconds lull_{0};
 };
 
 }  // namespace parley::node

@@ -116,7 +116,6 @@ class CoreLoop final : private RaftWorld {
 
   void turn(std::deque<CoreEvent> events, SteadyTime now);
   [[nodiscard]] SteadyTime next_wakeup() const;
-  [[nodiscard]] std::chrono::microseconds lull() const { return batch_pace_.lull(); }
   // Answers everything that waits. Nothing may be called after it.
   void stop();
 

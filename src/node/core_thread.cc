@@ -17,7 +17,7 @@ class OwnCoreThread final : public CoreThread {
       id_ = std::this_thread::get_id();
       name_this_thread("core");
       while (!stop.stop_requested()) {
-        parker_.wait_until(turn().at);
+        parker_.wait_until(turn());
       }
     });
   }

@@ -13,11 +13,8 @@ namespace parley::node {
 
 class CoreThread {
  public:
-  struct Next {
-    SteadyTime at;                      // the next turn, at the latest
-    std::chrono::microseconds lull{0};  // for so long sockets need not be looked at: BatchPace
-  };
-  using Turn = std::move_only_function<Next()>;
+  // Says when the next one is due, at the latest.
+  using Turn = std::move_only_function<SteadyTime()>;
 
   virtual ~CoreThread() = default;
   // The first turn comes at once.

@@ -258,7 +258,7 @@ RunningReplica::RunningReplica(ReplicaOptions options, wal::FileSystem& files, O
   apply_thread_.begin();
   options_.core_thread->begin([this] {
     loop_.turn(inbox_.take(), steady_now());
-    return CoreThread::Next{.at = loop_.next_wakeup(), .lull = loop_.lull()};
+    return loop_.next_wakeup();
   });
 }
 

@@ -22,8 +22,7 @@ TEST(CoreOnLoop, TurnsWhenWokenOrDueAndNotAfterItsEnd) {
   core->wake();  // before there is a turn
   core->begin([&] {
     EXPECT_TRUE(core->is_this_thread());
-    const node::CoreThread::Next next{.at = std::chrono::steady_clock::now() + every.load(),
-                                      .lull = milliseconds(1)};
+    const auto next = std::chrono::steady_clock::now() + every.load();
     ++turns;
     return next;
   });

@@ -27,7 +27,6 @@ TEST_F(BatchPaceTest, FewWaitOnlyForTheBatchBeforeAndNotForLong) {
   EXPECT_FALSE(lets_go(0));
   EXPECT_TRUE(lets_go(1));
   EXPECT_FALSE(lets_go(3, true));
-  EXPECT_EQ(pace_.lull().count(), 0) << "answers are expected";
   now_ += kLongestGathering;
   EXPECT_TRUE(lets_go(7, true));
   EXPECT_EQ(pace_.latest(), std::nullopt);
@@ -37,9 +36,7 @@ TEST_F(BatchPaceTest, FewWaitOnlyForTheBatchBeforeAndNotForLong) {
 TEST_F(BatchPaceTest, ManyAreCountedAndThenTakeTurns) {
   wait_in_vain(10, 60);
   EXPECT_FALSE(lets_go(22));
-  EXPECT_EQ(pace_.lull(), 2 * std::chrono::microseconds(kLongestGathering) / 60);
   EXPECT_TRUE(lets_go(24));
-  EXPECT_EQ(pace_.lull().count(), 0);
   EXPECT_TRUE(pace_.lets_go({.writes = 10, .is_leader = false}, now_));
 }
 
