@@ -313,6 +313,8 @@ std::optional<TokenKey> StateMachine::token_key() const {
   return row.cluster_id.is_none() ? std::nullopt : std::optional(derive_token_key(row.seed));
 }
 
+std::string StateMachine::seed() const { return state_->store.row.seed; }
+
 StateResult<void> StateMachine::apply_founding(Position position, const base::ClusterId& cluster_id,
                                                std::string_view state_seed) {
   base::ensure(!cluster_id.is_none() && !state_seed.empty(), "a founding entry has cluster id and seed");

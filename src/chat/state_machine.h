@@ -154,6 +154,7 @@ class StateMachine {
   // Of entry 1, also when the log no longer holds it. Nothing: not founded yet.
   [[nodiscard]] std::optional<base::ClusterId> cluster_id() const;
   [[nodiscard]] std::optional<TokenKey> token_key() const;
+  [[nodiscard]] std::string seed() const;
 
  private:
   struct State;

@@ -4,7 +4,9 @@
 #include <grpcpp/client_context.h>
 #include <grpcpp/create_channel_posix.h>
 
+#include <condition_variable>
 #include <optional>
+#include <thread>
 #include <utility>
 
 #include "base/local_socket.h"
@@ -90,6 +92,40 @@ base::Result<v1::GetStatusResponse> Admin::status(const AdminCall& call) {
     return std::unexpected(*std::move(error));
   }
   return response;
+}
+
+base::Result<void> Admin::back_up(const AdminCall& call,
+                                  const std::function<base::Result<void>(const v1::BackupResponse&)>& take) {
+  grpc::ClientContext context;
+  const std::stop_callback at_stop(call.stop, [&context] { context.TryCancel(); });
+  std::optional<base::Error> silence;
+  std::jthread watching([&](const std::stop_token& over) {
+    std::mutex mutex;
+    std::unique_lock lock(mutex);
+    std::condition_variable_any never;
+    while (!silence &&
+           !never.wait_for(lock, over, std::chrono::seconds(1), [&over] { return over.stop_requested(); })) {
+      if (const auto alive = status({.timeout = call.timeout, .stop = over});
+          !alive && alive.error().code == base::Code::deadline_exceeded) {
+        silence = alive.error();
+        context.TryCancel();
+      }
+    }
+  });
+  const auto pieces = line_->cluster->Backup(&context, {});
+  base::Result<void> taken;
+  for (v1::BackupResponse piece; taken && pieces->Read(&piece);) {
+    taken = take(piece);
+  }
+  if (!taken) {
+    context.TryCancel();
+  }
+  const grpc::Status end = pieces->Finish();
+  watching = {};
+  if (!taken || end.ok()) {
+    return taken;
+  }
+  return std::unexpected(silence.value_or(to_attempt_error(end, "the node").error));
 }
 
 }  // namespace parley::client

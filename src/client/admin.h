@@ -5,6 +5,7 @@
 
 #include <chrono>
 #include <expected>
+#include <functional>
 #include <memory>
 #include <stop_token>
 #include <string>
@@ -35,6 +36,10 @@ class Admin {
                                                         const AdminCall& call);
   WriteOutcome<v1::VerifyNodesResponse> verify(const AdminCall& call);
   base::Result<v1::GetStatusResponse> status(const AdminCall& call);
+  // For as long as it takes; a node that hangs is given up after `call.timeout` without a sign of life. An
+  // error of `take` ends it.
+  base::Result<void> back_up(const AdminCall& call,
+                             const std::function<base::Result<void>(const v1::BackupResponse&)>& take);
 
  private:
   struct Line;

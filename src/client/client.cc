@@ -61,7 +61,7 @@ Client::Impl::Impl(ClientOptions options)
   for (const base::Address& address : options_.servers) {
     connections_.push_back(std::make_unique<Connection>(
         address, Keepalive{.interval = options_.keepalive_interval, .timeout = options_.keepalive_timeout},
-        hosts_));
+        hosts_, options_.tls));
   }
 }
 

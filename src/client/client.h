@@ -21,6 +21,7 @@
 #include "client/request_ids.h"
 #include "client/server_list.h"
 #include "parley/v1/api.pb.h"
+#include "tls/types.h"
 
 namespace parley::client {
 
@@ -37,6 +38,7 @@ struct ClientOptions {
   SkipTimes skip;
   RequestIds::Clock unix_ms;                // empty: the system's clock
   std::optional<std::size_t> first_server;  // empty: at random
+  std::optional<tls::Trust> tls;            // empty: in clear
 };
 
 // Told between two attempts.

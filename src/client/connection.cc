@@ -37,8 +37,13 @@ gpr_timespec to_grpc_deadline(std::chrono::steady_clock::time_point deadline) {
   return gpr_time_add(gpr_now(GPR_CLOCK_MONOTONIC), gpr_time_from_nanos(left.count(), GPR_TIMESPAN));
 }
 
-Connection::Connection(base::Address address, Keepalive keepalive, base::HostFinder& hosts)
-    : address_(std::move(address)), name_(base::to_string(address_)), keepalive_(keepalive), hosts_(hosts) {
+Connection::Connection(base::Address address, Keepalive keepalive, base::HostFinder& hosts,
+                       std::optional<tls::Trust> tls)
+    : address_(std::move(address)),
+      name_(base::to_string(address_)),
+      keepalive_(keepalive),
+      hosts_(hosts),
+      tls_(std::move(tls)) {
   (void)line();  // begins to look for it
 }
 
@@ -51,8 +56,13 @@ Connection::LinePtr Connection::line_to(const std::string& target) const {
   const std::scoped_lock lock(mutex_);
   if (!line_ || line_->target != target) {
     grpc::ChannelArguments arguments = channel_arguments(keepalive_);
-    arguments.SetString(GRPC_ARG_DEFAULT_AUTHORITY, name_);
-    const auto channel = grpc::CreateCustomChannel(target, grpc::InsecureChannelCredentials(), arguments);
+    // The target is in numbers: this is the name that a certificate has to prove.
+    const std::string name =
+        tls_ && !tls_->name.empty() ? base::to_string(base::Address{tls_->name, address_.port}) : name_;
+    arguments.SetString(GRPC_ARG_DEFAULT_AUTHORITY, name);
+    const auto credentials = tls_ ? grpc::SslCredentials({.pem_root_certs = tls_->authorities_pem})
+                                  : grpc::InsecureChannelCredentials();
+    const auto channel = grpc::CreateCustomChannel(target, credentials, arguments);
     line_ = std::make_shared<const Line>(Line{.target = target,
                                               .channel = channel,
                                               .accounts = v1::AccountService::NewStub(channel),

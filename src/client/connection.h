@@ -10,11 +10,13 @@
 #include <cstdint>
 #include <memory>
 #include <mutex>
+#include <optional>
 #include <string>
 
 #include "base/address.h"
 #include "base/host_finder.h"
 #include "parley/v1/api.grpc.pb.h"
+#include "tls/types.h"
 
 namespace parley::client {
 
@@ -35,7 +37,8 @@ enum class Connected : std::uint8_t {
 class Connection {
  public:
   // `hosts` outlives it.
-  Connection(base::Address address, Keepalive keepalive, base::HostFinder& hosts);
+  Connection(base::Address address, Keepalive keepalive, base::HostFinder& hosts,
+             std::optional<tls::Trust> tls = {});
 
   // Waits until the channel is ready. Otherwise nothing that was to be sent was sent.
   [[nodiscard]] Connected connect(std::chrono::steady_clock::time_point deadline) const;
@@ -72,6 +75,7 @@ class Connection {
   const std::string name_;
   const Keepalive keepalive_;
   base::HostFinder& hosts_;
+  const std::optional<tls::Trust> tls_;
   mutable std::mutex mutex_;
   mutable LinePtr line_;  // guarded by mutex_
 };

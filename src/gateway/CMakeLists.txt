@@ -22,13 +22,13 @@ add_custom_command(
   VERBATIM)
 
 parley_library(parley_gateway
-  SOURCES accepted_peer.cc admin_socket.cc callee.cc client_connection.cc codec.cc connect.cc connecting.cc dial.cc
+  SOURCES accepted_peer.cc admin_socket.cc callee.cc client_connection.cc codec.cc connect.cc code_desk.cc dial.cc
     dialect.cc doorway.cc early_resets.cc event_encoder.cc exchange.cc frame_wire.cc gateway.cc grpc.cc grpc_wire.cc health.cc http.cc
     http1_connection.cc http2_connection.cc http2_stream.cc listen.cc loop.cc metrics.cc origins.cc page.cc
     peer_link.cc peer_links.cc peer_port.cc peer_transport.cc reflection.cc refusals.cc request_reader.cc router.cc
-    socket.cc stream_feed.cc core_on_loop.cc
+    socket.cc stream_feed.cc core_on_loop.cc tls_gate.cc
     ${CMAKE_CURRENT_BINARY_DIR}/page/embedded_page.cc
-  DEPENDS parley_service parley_node parley_proto Boost::headers PkgConfig::nghttp2 prometheus-cpp::core PkgConfig::sodium
+  DEPENDS parley_service parley_node parley_tls parley_proto Boost::headers PkgConfig::nghttp2 prometheus-cpp::core PkgConfig::sodium
     spdlog::spdlog fmt::fmt)
 # By itself: it is made anew whenever the page is. (The compiler cache sees the names of the embedded files, not what is in
 # them: a change of the table, which holds their hashes, is a change of the source.)

@@ -90,6 +90,9 @@ std::optional<std::string> AcceptedPeer::take_hello(const node::Hello& hello) {
   if (from_ && from_->member != hello.self) {
     return "a connection belongs to one life of one node";
   }
+  if (!wire_->may_be(hello.self.id)) {
+    return "the certificate is not that of node " + std::to_string(hello.self.id.value());
+  }
   if (const auto taken = context_.handler->on_hello(hello); !taken) {
     log_.tell(context_, "node " + std::to_string(hello.self.id.value()) + " at " + hello.peer_address +
                             " is refused: " + taken.error());

@@ -3,7 +3,7 @@
 #include <utility>
 #include <variant>
 
-#include "gateway/connecting.h"
+#include "base/connecting.h"
 #include "gateway/frame_wire.h"
 #include "gateway/grpc_wire.h"
 #include "node/peer_codec.h"
@@ -16,7 +16,8 @@ Dial::Dial(PeerContext& context, std::shared_ptr<PeerLink> link, std::string add
       link_(std::move(link)),
       address_(std::move(address)),
       host_(std::move(host)),
-      port_(port) {}
+      port_(port),
+      speaks_tls_(context.options.encryption.is_demanded()) {}
 
 Dial::~Dial() {
   if (wire_) {
@@ -34,7 +35,7 @@ void Dial::begin() {
 }
 
 void Dial::connect() {
-  const int socket = begin_to_connect(host_, port_);
+  const int socket = base::begin_to_connect(host_, port_);
   if (socket < 0) {
     // Not at once: whoever dials is not done with it yet.
     context_.loop->post([self = shared_from_this()] { self->end({}); });
@@ -57,6 +58,37 @@ void Dial::on_connected() {
     end({});
     return;
   }
+  if (speaks_tls_) {
+    connecting_->dial_tls(context_.options.encryption.keyring->for_peers());
+    shake_hands();
+  } else {
+    greet();
+  }
+}
+
+void Dial::shake_hands() {
+  const auto again = [weak = weak_from_this()] {
+    if (const auto self = weak.lock(); self && self->connecting_) {
+      self->shake_hands();
+    }
+  };
+  switch (connecting_->tls()->shake_hands()) {
+    case tls::Handshake::done:
+      return greet();
+    case tls::Handshake::wants_to_read:
+      return connecting_->when_readable(again);
+    case tls::Handshake::wants_to_write:
+      return connecting_->when_writable(again);
+    case tls::Handshake::failed:
+      if (const tls::Failure& failure = *connecting_->tls()->failure();
+          failure.kind != tls::Failure::Kind::gone) {
+        context_.tell_once(link_->as_named(address_) + failure.why);
+      }
+      return end({});
+  }
+}
+
+void Dial::greet() {
   if (speaks_grpc_) {
     wire_ = dial_by_grpc(*context_.loop, std::move(connecting_), context_.scratch, context_.pace(), address_,
                          *this);
@@ -102,8 +134,8 @@ void Dial::on_frame(std::string_view frame) {
     return;
   }
   for (const auto& message : *messages) {
-    const auto* hello = std::get_if<node::Hello>(&message);
-    if (hello == nullptr || !link_->on_answer(*hello)) {  // only hellos come on this side
+    const auto* hello = std::get_if<node::Hello>(&message);  // nothing else comes on this side
+    if (hello == nullptr || !wire_->may_be(hello->self.id) || !link_->on_answer(*hello)) {
       end({});
       return;
     }
@@ -115,7 +147,11 @@ void Dial::on_frame(std::string_view frame) {
 void Dial::on_end(const WireEnd& end) {
   const auto self = shared_from_this();
   wire_.reset();
-  if (end.is_older && !speaks_grpc_) {
+  const bool is_first_way = !speaks_grpc_ && !speaks_tls_ && !is_answered_;
+  if (is_first_way && end.wants_tls && context_.options.encryption.keyring) {
+    speaks_tls_ = true;
+    connect();
+  } else if (is_first_way && end.is_older) {
     speaks_grpc_ = true;
     connect();
   } else {

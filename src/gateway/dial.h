@@ -37,6 +37,8 @@ class Dial final : public PeerWire::Owner, public std::enable_shared_from_this<D
  private:
   void connect();
   void on_connected();
+  void shake_hands();
+  void greet();
   void on_handshake_over();
   // A wrong address in --cluster, where that can be seen from here.
   void tell_slip(const PeerLink& link);
@@ -50,6 +52,7 @@ class Dial final : public PeerWire::Owner, public std::enable_shared_from_this<D
   std::unique_ptr<Socket> connecting_;
   std::shared_ptr<PeerWire> wire_;
   bool speaks_grpc_ = false;  // the other end is of the release before
+  bool speaks_tls_;           // while clear is taken too, only to who demands it
   bool is_answered_ = false;
 };
 

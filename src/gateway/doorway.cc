@@ -17,12 +17,14 @@
 #include <utility>
 #include <vector>
 
+#include "gateway/code_desk.h"
 #include "gateway/connect.h"
 #include "gateway/frame_wire.h"
 #include "gateway/http1_connection.h"
 #include "gateway/http2_connection.h"
 #include "gateway/listen.h"
 #include "gateway/refusals.h"
+#include "gateway/tls_gate.h"
 
 namespace parley::gateway {
 namespace {
@@ -83,10 +85,14 @@ struct Doorway::State {
   void wait_for_clients(Port& port);
   void accept_all(Port& port);
   void admit(int socket, bool is_admin);
+  void serve_http(Accepted accepted);
+  void refuse_http(Accepted accepted, unsigned status, const base::Error& why);
+  void on_secured(Accepted accepted);
+  void on_clear(Accepted accepted, std::string_view first);
   void on_accept_error(int error);
   void on_gone(std::uint64_t id);
   void hand_over(Accepted accepted, Speech speech, std::string_view first);
-  void refuse_node(std::unique_ptr<Socket> socket);
+  void refuse_node(std::unique_ptr<Socket> socket, const std::string& word);
   void tick();
 
   Loop& loop;
@@ -95,11 +101,14 @@ struct Doorway::State {
   asio::steady_timer timer;
   std::vector<char> scratch = std::vector<char>(kScratchBytes);
   ConnectionHome home;
+  const Encryption encryption;
+  std::shared_ptr<TlsGate> gate;                                // none: all is in clear
   std::vector<std::shared_ptr<service::AnswerBudget>> budgets;  // streams may still use an earlier one
   std::map<std::uint64_t, std::shared_ptr<ClientConnection>> connections;
   std::uint64_t next_id = 1;
   std::size_t connection_limit = 0;
-  std::size_t refused_nodes = 0;  // that may still read why
+  // That may still read why. Their timers may outlive the doorway.
+  std::shared_ptr<std::size_t> refused_nodes = std::make_shared<std::size_t>(0);
   bool is_closed = false;
   Clock::time_point accept_again_at = Clock::time_point::max();
   Clock::time_point complain_at;
@@ -118,7 +127,20 @@ Doorway::State::State(Loop& the_loop, RequestHandler& handler, Options options)
            .hand_over = [this](Accepted accepted, Speech speech,
                                std::string_view first) { hand_over(std::move(accepted), speech, first); },
            .answers = std::move(options.answers)},
-      connection_limit(max_connections(options.limits.max_connections)) {}
+      encryption(std::move(options.encryption)),
+      connection_limit(max_connections(options.limits.max_connections)) {
+  if (encryption.keyring) {
+    gate = std::make_shared<TlsGate>(
+        home, TlsGate::Ways{
+                  .context =
+                      [this] {
+                        return on_node ? encryption.keyring->for_peers() : encryption.keyring->for_clients();
+                      },
+                  .secured = [this](Accepted accepted) { on_secured(std::move(accepted)); },
+                  .in_clear = [this](Accepted accepted,
+                                     std::string_view first) { on_clear(std::move(accepted), first); }});
+  }
+}
 
 void Doorway::State::wait_for_clients(Port& port) {
   port.is_waiting = true;
@@ -157,14 +179,56 @@ void Doorway::State::admit(int socket, bool is_admin) {
     return;  // those that linger over their refusal take files, too
   }
   find_dead_clients(socket);
-  const auto connection = std::make_shared<Http1Connection>(home, std::move(accepted));
-  connections.emplace(next_id++, connection);
-  if (others >= connection_limit) {
-    Response response = error_response(too_many_connections());
-    response.status = 503;
-    connection->start_refused(std::move(response));
+  const auto id = next_id++;
+  if (gate && !is_admin) {
+    if (others < connection_limit) {  // to say why not would take a handshake
+      connections.emplace(id, gate->admit(std::move(accepted)));
+    }
+  } else if (others < connection_limit) {
+    serve_http(std::move(accepted));
   } else {
-    connection->start();
+    refuse_http(std::move(accepted), 503, too_many_connections());
+  }
+}
+
+void Doorway::State::serve_http(Accepted accepted) {
+  const auto id = accepted.id;
+  const auto connection = std::make_shared<Http1Connection>(home, std::move(accepted));
+  connections.insert_or_assign(id, connection);
+  connection->start();
+}
+
+void Doorway::State::refuse_http(Accepted accepted, unsigned status, const base::Error& why) {
+  const auto id = accepted.id;
+  const auto connection = std::make_shared<Http1Connection>(home, std::move(accepted));
+  connections.insert_or_assign(id, connection);
+  Response response = error_response(why);
+  response.status = status;
+  connection->start_refused(std::move(response));
+}
+
+void Doorway::State::on_secured(Accepted accepted) {
+  const auto id = accepted.id;
+  if (!on_node) {
+    serve_http(std::move(accepted));
+  } else if (accepted.socket->tls()->other()) {
+    hand_over(std::move(accepted), Speech::node, {});
+  } else {
+    connections.insert_or_assign(id, hear_code(home, *gate, *encryption.keyring, std::move(accepted)));
+  }
+}
+
+void Doorway::State::on_clear(Accepted accepted, std::string_view first) {
+  if (encryption.takes_clear_too) {
+    serve_http(std::move(accepted));
+    return;
+  }
+  gate->tell_refused(accepted.socket->other_host(), "it does not speak TLS");
+  if (first.starts_with(kNodeGreeting)) {
+    on_gone(accepted.id);
+    refuse_node(std::move(accepted.socket), only_over_tls());
+  } else {
+    refuse_http(std::move(accepted), 400, tls_only());
   }
 }
 
@@ -199,25 +263,24 @@ void Doorway::State::hand_over(Accepted accepted, Speech speech, std::string_vie
     if (on_node) {
       on_node(std::move(accepted.socket), first);
     } else {
-      refuse_node(std::move(accepted.socket));
+      refuse_node(std::move(accepted.socket), not_for_nodes());
     }
   }
 }
 
 // It reads what it is told before the connection ends.
-void Doorway::State::refuse_node(std::unique_ptr<Socket> socket) {
-  if (refused_nodes >= home.limits.max_refused_connections) {
+void Doorway::State::refuse_node(std::unique_ptr<Socket> socket, const std::string& word) {
+  if (*refused_nodes >= home.limits.max_refused_connections) {
     return;
   }
-  const std::string word = not_for_nodes();
   const std::array<std::string_view, 1> all = {word};
   if (socket->write(all).has_ended || !socket->end_sending()) {
     return;
   }
-  refused_nodes += 1;
-  loop.post_after(home.limits.linger, [this, socket = std::move(socket)]() mutable {
+  *refused_nodes += 1;
+  loop.post_after(home.limits.linger, [count = refused_nodes, socket = std::move(socket)]() mutable {
     socket.reset();
-    refused_nodes -= 1;
+    *count -= 1;
   });
 }
 
@@ -294,12 +357,16 @@ void Doorway::use_budget(std::shared_ptr<service::AnswerBudget> answers) {
 
 HttpCounts Doorway::counts() const {
   const ConnectionHome& home = state_->home;
+  const auto& keyring = state_->encryption.keyring;
   return {.connections = state_->connections.size(),
           .streams = home.streams,
           .accepted = state_->next_id - 1,
           .bytes_read = home.bytes_read,
           .bytes_written = home.bytes_written,
-          .answers = home.answers_by_status};
+          .answers = home.answers_by_status,
+          .is_tls_only = state_->encryption.is_demanded(),
+          .certificate_expires_unix_s =
+              keyring ? std::optional(keyring->for_clients().own().expires_unix_s) : std::nullopt};
 }
 
 void Doorway::drain(std::function<void()> all_gone) {

@@ -13,6 +13,7 @@
 
 #include "base/address.h"
 #include "gateway/client_connection.h"
+#include "gateway/encryption.h"
 #include "gateway/limits.h"
 #include "gateway/loop.h"
 #include "gateway/metrics.h"
@@ -25,8 +26,9 @@ class Doorway {
   struct Options {
     GatewayLimits limits;
     std::shared_ptr<service::AnswerBudget> answers;
-    // Who comes with the greeting of a node; none: it is refused.
+    // Who comes with the greeting of a node; none: it is refused. With it, TLS is that of peers.
     std::function<void(std::unique_ptr<Socket>, std::string_view first)> on_node;
+    Encryption encryption;  // of all but the admin socket
   };
   Doorway(Loop& loop, RequestHandler& handler, Options options);
   ~Doorway();

@@ -24,6 +24,9 @@ constexpr std::uint8_t kRefusal = 1;   // its reason, and the end
 constexpr std::uint8_t kQuestion = 2;  // whether the other end lives
 constexpr std::uint8_t kAnswer = 3;
 constexpr std::uint8_t kNotForNodes = 4;  // clients are served here
+constexpr std::uint8_t kOnlyTls = 5;
+
+constexpr std::string_view kOnlyTlsReason = "it speaks only TLS, for which this node needs --tls";
 
 void append_frame(std::string& out, std::uint8_t kind, std::string_view content) {
   base::append_le(out, static_cast<std::uint32_t>(content.size()));
@@ -66,6 +69,14 @@ void FrameWire::put(std::uint8_t kind, std::string_view content) {
 void FrameWire::send(std::string frame) { put(kMessages, frame); }
 
 bool FrameWire::is_full() const { return out_.size() - written_bytes_ >= kMuchBytes; }
+
+bool FrameWire::may_be(base::NodeId node) const {
+  if (!socket_ || socket_->tls() == nullptr) {
+    return socket_ != nullptr;
+  }
+  const auto certificate = socket_->tls()->other();
+  return certificate && !node.is_none() && certificate->node == node;
+}
 
 void FrameWire::refuse(const std::string& why) {
   put(kRefusal, std::string_view(why).substr(0, kMaxRefusalBytes));
@@ -226,6 +237,9 @@ std::size_t FrameWire::take_frame(std::string_view bytes) {
     case kNotForNodes:
       end({.is_slip = true});
       break;
+    case kOnlyTls:
+      end({.refusal = std::string(kOnlyTlsReason), .wants_tls = true});
+      break;
     case kQuestion:
       put(kAnswer, {});
       break;
@@ -264,6 +278,13 @@ void FrameWire::end(const WireEnd& end) {
   if (owner != nullptr) {
     owner->on_end(end);
   }
+}
+
+std::string only_over_tls() {
+  std::string bytes(kNodeGreeting);
+  append_frame(bytes, kOnlyTls, {});
+  append_frame(bytes, kRefusal, kOnlyTlsReason);  // for a release that does not know the first
+  return bytes;
 }
 
 std::string not_for_nodes() {

@@ -1,4 +1,4 @@
-// FrameWire: frames over plain TCP (docs/architecture.md): a greeting, then each frame with its length
+// FrameWire: frames over TCP (docs/architecture.md): a greeting, then each frame with its length
 // and its kind in front. Private to gateway. Owned by: whoever speaks on it, and whatever waits for its
 // socket. The loop's thread alone.
 #pragma once
@@ -69,6 +69,7 @@ class FrameWire final : public PeerWire, public std::enable_shared_from_this<Fra
   void send(std::string frame) override;
   [[nodiscard]] bool is_full() const override;
   void trust() override { is_trusted_ = true; }
+  [[nodiscard]] bool may_be(base::NodeId node) const override;
   void refuse(const std::string& why) override;
   void close() override;
 
@@ -104,5 +105,7 @@ class FrameWire final : public PeerWire, public std::enable_shared_from_this<Fra
 
 // All that a node hears that comes to an address of clients.
 [[nodiscard]] std::string not_for_nodes();
+// And one that comes in clear where that is not taken.
+[[nodiscard]] std::string only_over_tls();
 
 }  // namespace parley::gateway

@@ -48,10 +48,10 @@ std::expected<void, std::string> Gateway::State::listen(base::Address& at, const
 }
 
 std::vector<base::WebAddress> Gateway::State::own_addresses() const {
-  std::vector<base::WebAddress> own = {{.scheme = base::WebScheme::http, .at = options.listen},
-                                       options.advertise};
+  const auto scheme = options.encryption.is_demanded() ? base::WebScheme::https : base::WebScheme::http;
+  std::vector<base::WebAddress> own = {{.scheme = scheme, .at = options.listen}, options.advertise};
   if (options.clients) {
-    own.push_back({.scheme = base::WebScheme::http, .at = *options.clients});
+    own.push_back({.scheme = scheme, .at = *options.clients});
   }
   return own;
 }
@@ -74,7 +74,8 @@ std::expected<std::unique_ptr<Gateway>, std::string> Gateway::listen(GatewayOpti
       *state->loop, *state->router,
       Doorway::Options{.limits = settled.limits,
                        .answers = std::make_shared<service::AnswerBudget>(kEarlyAnswerBytes),
-                       .on_node = {}});
+                       .on_node = {},
+                       .encryption = settled.encryption});
   std::expected<void, std::string> listening;
   if (settled.clients) {
     listening = state->listen(*settled.clients, "clients");

@@ -13,6 +13,7 @@
 
 #include "base/address.h"
 #include "base/web_address.h"
+#include "gateway/encryption.h"
 #include "gateway/limits.h"
 #include "node/chat_node.h"
 #include "service/service.h"
@@ -27,6 +28,7 @@ struct GatewayOptions {
   std::optional<base::Address> clients;  // a second one, told to programs
   base::WebAddress advertise;            // as browsers reach it; empty host: as `listen`
   GatewayLimits limits;
+  Encryption encryption;
 };
 
 class Gateway {

@@ -16,6 +16,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/hex.h"
 #include "gateway/connect.h"
 
 namespace parley::gateway {
@@ -66,6 +67,7 @@ void add_node(Snapshot& out, const node::NodeStatus& status) {
   out.gauge("parley_role", role_help, status.is_leader ? 1 : 0, "role", "leader");
   out.gauge("parley_role", role_help, status.is_candidate ? 1 : 0, "role", "candidate");
   out.gauge("parley_role", role_help, is_follower ? 1 : 0, "role", "follower");
+  out.gauge("parley_cluster_info", "Always 1.", 1, "id", base::to_string(status.cluster_id));
   out.gauge("parley_term", "The term: each election raises it.", static_cast<double>(status.term));
   out.gauge("parley_leader_id", "The node that leads; 0: none is known.",
             static_cast<double>(status.leader.value()));
@@ -140,6 +142,12 @@ void add_load(Snapshot& out, const service::ServiceLoad& load, const HttpCounts&
               static_cast<double>(http.bytes_read));
   out.counter("parley_http_sent_bytes_total", "Bytes written to them.",
               static_cast<double>(http.bytes_written));
+  out.gauge("parley_tls_only", "1: nothing is taken or sent in clear.", http.is_tls_only ? 1 : 0);
+  if (http.certificate_expires_unix_s) {
+    out.gauge("parley_certificate_expiry_timestamp_seconds",
+              "When the certificate that clients are shown expires.",
+              static_cast<double>(*http.certificate_expires_unix_s));
+  }
   for (const auto& [status, count] : http.answers) {
     out.counter("parley_http_answers_total", "Answers over HTTP, by status.", static_cast<double>(count),
                 "status", std::to_string(status));
@@ -229,6 +237,8 @@ std::string Metrics::render(const node::NodeStatus& status, const service::Servi
                             const HttpCounts& http) {
   Snapshot snapshot;
   snapshot.gauge("parley_build_info", "Always 1.", 1, "version", version_);
+  snapshot.gauge("parley_clock_seconds", "This machine's clock.",
+                 seconds(std::chrono::system_clock::now().time_since_epoch()));
   add_node(snapshot, status);
   add_load(snapshot, load, http);
   add_process(snapshot);

@@ -1,4 +1,4 @@
-// Metrics: what this node counts and measures, in Prometheus' text format (docs/operating.md lists them).
+// Metrics: what this node counts and measures, in Prometheus' text format (docs/monitoring.md lists them).
 // Counts of calls are kept as they are answered, whatever carried them; the rest is looked at when somebody
 // asks. Owned by: the program; outlives service and gateway. on_answer: any thread; render: the gateway's.
 #pragma once
@@ -8,6 +8,7 @@
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 
 #include "base/error.h"
@@ -25,6 +26,8 @@ struct HttpCounts {
   std::uint64_t bytes_read = 0;
   std::uint64_t bytes_written = 0;
   std::map<unsigned, std::uint64_t> answers;  // by status
+  bool is_tls_only = false;
+  std::optional<std::int64_t> certificate_expires_unix_s;
 };
 
 class Metrics {

@@ -65,13 +65,15 @@ Form form_of(const EmbeddedFile& file, std::string_view accept_encoding) {
 
 }  // namespace
 
-std::optional<Response> Page::get(const Request& request, const std::string& connect_sources) const {
+std::optional<Response> Page::get(const Request& request, const std::string& connect_sources,
+                                  bool has_tls) const {
   const auto file = std::ranges::find(
       files_, request.path == "/index.html" ? "/" : std::string_view(request.path), &EmbeddedFile::path);
   if (file == files_.end()) {
     return std::nullopt;
   }
-  const Form form = form_of(*file, request.header("accept-encoding"));
+  // The document is small, and has no secret; but auditors' scanners take a compressed one for BREACH.
+  const Form form = form_of(*file, has_tls && file->path == "/" ? "" : request.header("accept-encoding"));
   const std::string etag = fmt::format("\"{}{}{}\"", file->etag, form.coding.empty() ? "" : "-", form.coding);
   Response response;
   response.add("ETag", etag);

@@ -16,7 +16,8 @@ class Page {
   explicit Page(std::span<const EmbeddedFile> files) : files_(files) {}
 
   // To GET and HEAD. `connect_sources`: whom the page may call. Nothing: there is no such file.
-  [[nodiscard]] std::optional<Response> get(const Request& request, const std::string& connect_sources) const;
+  [[nodiscard]] std::optional<Response> get(const Request& request, const std::string& connect_sources,
+                                            bool has_tls) const;
 
  private:
   const std::span<const EmbeddedFile> files_;

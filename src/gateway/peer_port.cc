@@ -29,14 +29,16 @@ PeerPort::PeerPort(PeerContext& context)
       doorway_(*context.loop, *this,
                {.limits = {},
                 .answers = std::make_shared<service::AnswerBudget>(kAnswerBytes),
-                .on_node = [this](std::unique_ptr<Socket> socket, std::string_view first) {
-                  if (const auto peer = add_peer()) {
-                    const auto wire = std::make_shared<FrameWire>(*context_.loop, std::move(socket),
-                                                                  context_.scratch, context_.pace(), *peer);
-                    peer->use(wire);
-                    wire->start(first);
-                  }
-                }}) {}
+                .on_node =
+                    [this](std::unique_ptr<Socket> socket, std::string_view first) {
+                      if (const auto peer = add_peer()) {
+                        const auto wire = std::make_shared<FrameWire>(
+                            *context_.loop, std::move(socket), context_.scratch, context_.pace(), *peer);
+                        peer->use(wire);
+                        wire->start(first);
+                      }
+                    },
+                .encryption = context.options.encryption}) {}
 
 PeerPort::~PeerPort() = default;
 

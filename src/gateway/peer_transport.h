@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "base/address.h"
+#include "gateway/encryption.h"
 #include "node/transport.h"
 
 namespace parley::gateway {
@@ -19,6 +20,7 @@ class Loop;
 
 struct PeerTransportOptions {
   base::Address listen;  // port 0: choose one
+  Encryption encryption;
   // Of one link; beyond, send() refuses: a frozen peer must not cost memory.
   std::size_t max_queued_messages = 65'536;
   std::size_t max_queued_size_bytes = 32UL * 1024 * 1024;

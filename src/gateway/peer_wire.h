@@ -6,6 +6,8 @@
 #include <string>
 #include <string_view>
 
+#include "base/ids.h"
+
 namespace parley::gateway {
 
 // Why a connection ended that this end had not closed.
@@ -14,6 +16,7 @@ struct WireEnd {
   bool is_silent = false;  // it said nothing for too long
   bool is_slip = false;    // clients are served there, not nodes
   bool is_older = false;   // a node that speaks gRPC alone
+  bool wants_tls = false;
 };
 
 class PeerWire {
@@ -37,6 +40,8 @@ class PeerWire {
   [[nodiscard]] virtual bool is_full() const = 0;
   // The other end has said who it is: from now on its frames may be as large as any.
   virtual void trust() = 0;
+  // Over TLS the other end is the node that its certificate names, and no other.
+  [[nodiscard]] virtual bool may_be(base::NodeId /*node*/) const { return true; }
   // The last word. The owner hears only of the end, which comes soon.
   virtual void refuse(const std::string& why) = 0;
   // The owner hears nothing more.

@@ -40,6 +40,11 @@ base::Error too_many_connections() {
   return busy("TOO_MANY_CONNECTIONS", "This node has too many connections; try another node.");
 }
 
+base::Error tls_only() {
+  return base::refused(base::Code::failed_precondition, "TLS_ONLY",
+                       "This node speaks only TLS: its address begins with https://");
+}
+
 base::Error too_many_streams(const std::string& which) {
   return busy("TOO_MANY_STREAMS", "This node serves too many " + which + ".");
 }

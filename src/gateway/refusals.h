@@ -14,6 +14,7 @@ namespace parley::gateway {
 [[nodiscard]] base::Error request_too_slow();
 [[nodiscard]] base::Error too_many_uploads();
 [[nodiscard]] base::Error too_many_connections();
+[[nodiscard]] base::Error tls_only();
 // Of one more of the streams that need no token.
 [[nodiscard]] base::Error too_many_streams(const std::string& which);
 

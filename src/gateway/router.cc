@@ -340,7 +340,13 @@ Response Router::look_up(const Request& request) {
   if (request.path == "/metrics") {
     return metrics();
   }
-  if (auto file = page_.get(request, origins_->connect_sources())) {
+  if (auto file = page_.get(request, origins_->connect_sources(), options_.encryption.keyring != nullptr)) {
+    // Browsers take it for all ports of a name: so only where the name is the chat's.
+    const base::WebAddress& told = options_.advertise;
+    if (options_.encryption.is_demanded() && told.path == "/" && !told.at.is_loopback() &&
+        request.header("host") == told.at.host) {
+      file->add("Strict-Transport-Security", "max-age=31536000");
+    }
     return *std::move(file);
   }
   return text(

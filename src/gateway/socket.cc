@@ -1,5 +1,6 @@
 #include "gateway/socket.h"
 
+#include <netdb.h>
 #include <sys/socket.h>
 #include <sys/uio.h>
 
@@ -7,8 +8,10 @@
 #include <array>
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/posix/stream_descriptor.hpp>
-#include <cerrno>
+#include <boost/asio/post.hpp>
 #include <utility>
+
+#include "base/connecting.h"
 
 namespace parley::gateway {
 namespace {
@@ -17,14 +20,6 @@ using boost::asio::posix::stream_descriptor;
 
 constexpr std::size_t kMaxBuffers = 16;  // of one write
 
-Socket::Moved moved(ssize_t size) {
-  if (size > 0) {
-    return {.bytes = static_cast<std::size_t>(size)};
-  }
-  const bool is_for_now = size < 0 && (errno == EAGAIN || errno == EWOULDBLOCK || errno == EINTR);
-  return {.has_ended = !is_for_now};
-}
-
 }  // namespace
 
 struct Socket::Descriptor {
@@ -32,15 +27,33 @@ struct Socket::Descriptor {
 };
 
 Socket::Socket(Loop& loop, int descriptor)
-    : descriptor_(std::make_unique<Descriptor>(Descriptor{stream_descriptor(loop.context(), descriptor)})) {}
+    : descriptor_(std::make_shared<Descriptor>(Descriptor{stream_descriptor(loop.context(), descriptor)})) {}
 
 Socket::~Socket() = default;
 
-Socket::Moved Socket::read(std::span<char> into) {
-  return moved(::recv(descriptor_->file.native_handle(), into.data(), into.size(), 0));
+void Socket::accept_tls(const tls::Context& context) {
+  tls_ = std::make_unique<tls::Stream>(context, descriptor_->file.native_handle());
 }
 
-Socket::Moved Socket::write(std::span<const std::string_view> pieces) {
+void Socket::dial_tls(const tls::Context& context) {
+  tls_ = std::make_unique<tls::Stream>(context, descriptor_->file.native_handle(), std::string());
+}
+
+base::Moved Socket::peek(std::span<char> into) {
+  return base::moved(::recv(descriptor_->file.native_handle(), into.data(), into.size(), MSG_PEEK));
+}
+
+base::Moved Socket::read(std::span<char> into) {
+  if (tls_) {
+    return tls_->read(into);
+  }
+  return base::moved(::recv(descriptor_->file.native_handle(), into.data(), into.size(), 0));
+}
+
+base::Moved Socket::write(std::span<const std::string_view> pieces) {
+  if (tls_) {
+    return tls_->write(pieces);
+  }
   std::array<iovec, kMaxBuffers> buffers{};
   const std::size_t count = std::min(pieces.size(), kMaxBuffers);
   for (std::size_t i = 0; i < count; ++i) {
@@ -50,10 +63,19 @@ Socket::Moved Socket::write(std::span<const std::string_view> pieces) {
   msghdr message{};
   message.msg_iov = buffers.data();
   message.msg_iovlen = count;
-  return moved(::sendmsg(descriptor_->file.native_handle(), &message, MSG_NOSIGNAL));
+  return base::moved(::sendmsg(descriptor_->file.native_handle(), &message, MSG_NOSIGNAL));
 }
 
 void Socket::when_readable(std::function<void()> then) {
+  if (tls_ && tls_->has_unread()) {
+    boost::asio::post(descriptor_->file.get_executor(),
+                      [weak = std::weak_ptr(descriptor_), then = std::move(then)] {
+                        if (const auto living = weak.lock(); living && living->file.is_open()) {
+                          then();
+                        }
+                      });
+    return;
+  }
   descriptor_->file.async_wait(stream_descriptor::wait_read,
                                [then = std::move(then)](const boost::system::error_code& error) {
                                  if (!error) {
@@ -71,16 +93,28 @@ void Socket::when_writable(std::function<void()> then) {
                                });
 }
 
-bool Socket::is_connected() const {
-  int error = 0;
-  socklen_t size = sizeof error;
-  return ::getsockopt(descriptor_->file.native_handle(), SOL_SOCKET, SO_ERROR, &error, &size) == 0 &&
-         error == 0;
+bool Socket::is_connected() const { return base::is_connected(descriptor_->file.native_handle()); }
+
+std::string Socket::other_host() const {
+  sockaddr_storage storage{};
+  auto* const address = reinterpret_cast<sockaddr*>(&storage);
+  socklen_t size = sizeof storage;
+  std::array<char, NI_MAXHOST> host{};
+  const bool is_known =
+      ::getpeername(descriptor_->file.native_handle(), address, &size) == 0 &&
+      ::getnameinfo(address, size, host.data(), host.size(), nullptr, 0, NI_NUMERICHOST) == 0;
+  return is_known ? host.data() : "an unknown address";
 }
 
-bool Socket::end_sending() { return ::shutdown(descriptor_->file.native_handle(), SHUT_WR) == 0; }
+bool Socket::end_sending() {
+  if (tls_) {
+    tls_->end_sending();
+  }
+  return ::shutdown(descriptor_->file.native_handle(), SHUT_WR) == 0;
+}
 
 void Socket::close() {
+  tls_.reset();  // it knows the socket's number, which the next one gets
   boost::system::error_code ignored;
   descriptor_->file.close(ignored);
 }

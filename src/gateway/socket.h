@@ -1,14 +1,17 @@
-// Socket: the bytes of one connection, in and out. Nothing blocks. Private to gateway. Owned by: its
-// connection. The loop's thread alone.
+// Socket: the bytes of one connection, in and out, in clear or over TLS. Nothing blocks. Private to gateway.
+// Owned by: its connection. The loop's thread alone.
 #pragma once
 
 #include <cstddef>
 #include <functional>
 #include <memory>
 #include <span>
+#include <string>
 #include <string_view>
 
+#include "base/moved.h"
 #include "gateway/loop.h"
+#include "tls/stream.h"
 
 namespace parley::gateway {
 
@@ -20,13 +23,17 @@ class Socket {
   Socket(const Socket&) = delete;
   Socket& operator=(const Socket&) = delete;
 
-  struct Moved {
-    std::size_t bytes = 0;  // 0: nothing can be moved now
-    bool has_ended = false;
-  };
-  [[nodiscard]] Moved read(std::span<char> into);
-  // Some of the first of them, in order.
-  [[nodiscard]] Moved write(std::span<const std::string_view> pieces);
+  // All that follows goes over TLS, once tls()->shake_hands() is done.
+  void accept_tls(const tls::Context& context);
+  void dial_tls(const tls::Context& context);
+  // None: in clear.
+  [[nodiscard]] tls::Stream* tls() const { return tls_.get(); }
+  // What has come, as it is on the wire; it stays there.
+  [[nodiscard]] base::Moved peek(std::span<char> into);
+
+  [[nodiscard]] base::Moved read(std::span<char> into);
+  // Some of the first of them, in order. What is not taken is what the next call begins with.
+  [[nodiscard]] base::Moved write(std::span<const std::string_view> pieces);
 
   // Calls once, when there is something to read, or room to write; never after close().
   void when_readable(std::function<void()> then);
@@ -34,13 +41,16 @@ class Socket {
 
   // Of one that was on its way: it has arrived.
   [[nodiscard]] bool is_connected() const;
+  // The other end's address, for the log.
+  [[nodiscard]] std::string other_host() const;
   // Nothing more is written; what the other end says can still be read. False: it has gone.
   [[nodiscard]] bool end_sending();
   void close();
 
  private:
   struct Descriptor;
-  std::unique_ptr<Descriptor> descriptor_;
+  std::shared_ptr<Descriptor> descriptor_;
+  std::unique_ptr<tls::Stream> tls_;
 };
 
 }  // namespace parley::gateway

@@ -125,7 +125,8 @@ Load::Engine::Engine(LoadOptions options) : options_(std::move(options)), homes_
   }
   for (const base::Address& address : options_.servers) {
     for (std::size_t i = 0; i < kConnectionsPerServer; ++i) {
-      connections_.push_back(std::make_unique<client::Connection>(address, client::Keepalive(), hosts_));
+      connections_.push_back(
+          std::make_unique<client::Connection>(address, client::Keepalive(), hosts_, options_.tls));
     }
   }
 }

@@ -16,6 +16,7 @@
 #include "base/address.h"
 #include "load/accounts.h"
 #include "load/figures.h"
+#include "tls/types.h"
 
 namespace parley::load {
 
@@ -30,7 +31,8 @@ struct Sent {
 
 struct LoadOptions {
   std::vector<base::Address> servers;  // at least one; clients spread over them
-  std::vector<Account> accounts;       // at least one; clients share them
+  std::optional<tls::Trust> tls;
+  std::vector<Account> accounts;  // at least one; clients share them
   std::size_t clients = 64;
   // Operations begin at this rate, as long as a client is free for them. Empty: each client begins one when
   // its last has ended.

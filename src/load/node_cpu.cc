@@ -1,65 +1,12 @@
 #include "load/node_cpu.h"
 
-#include <boost/asio/io_context.hpp>
-#include <boost/beast/core/flat_buffer.hpp>
-#include <boost/beast/core/tcp_stream.hpp>
-#include <boost/beast/http/empty_body.hpp>
-#include <boost/beast/http/read.hpp>
-#include <boost/beast/http/string_body.hpp>
-#include <boost/beast/http/write.hpp>
-
 #include <charconv>
-#include <memory>
+#include <future>
 #include <string>
 
-#include "load/endpoints.h"
+#include "client/look.h"
 
 namespace parley::load {
-namespace {
-
-namespace beast = boost::beast;
-
-constexpr unsigned kHttp11 = 11;
-
-// One GET /metrics.
-class Scrape {
- public:
-  Scrape(boost::asio::io_context& loop, Endpoints endpoints, const std::string& host)
-      : endpoints_(std::move(endpoints)),
-        stream_(loop),
-        request_(beast::http::verb::get, "/metrics", kHttp11) {
-    request_.set(beast::http::field::host, host);
-    stream_.async_connect(endpoints_, [this](const auto& error, const auto&) {
-      if (!error) {
-        ask();
-      }
-    });
-  }
-
-  [[nodiscard]] std::optional<double> cpu_seconds() const {
-    return is_done_ ? find_metric(response_.body(), "process_cpu_seconds_total") : std::nullopt;
-  }
-
- private:
-  void ask() {
-    beast::http::async_write(stream_, request_, [this](const auto& error, std::size_t) {
-      if (error) {
-        return;
-      }
-      beast::http::async_read(stream_, buffer_, response_,
-                              [this](const auto& failed, std::size_t) { is_done_ = !failed; });
-    });
-  }
-
-  const Endpoints endpoints_;
-  beast::tcp_stream stream_;
-  beast::http::request<beast::http::empty_body> request_;
-  beast::flat_buffer buffer_;
-  beast::http::response<beast::http::string_body> response_;
-  bool is_done_ = false;
-};
-
-}  // namespace
 
 std::optional<double> find_metric(std::string_view text, std::string_view name) {
   while (!text.empty()) {
@@ -78,16 +25,14 @@ std::optional<double> find_metric(std::string_view text, std::string_view name) 
 
 std::optional<CpuTimes> read_cpu_times(const std::vector<base::Address>& nodes,
                                        std::chrono::milliseconds patience) {
-  const std::vector<Endpoints> endpoints = find_endpoints(nodes, patience);
-  boost::asio::io_context loop;
-  std::vector<std::unique_ptr<Scrape>> scrapes;
-  for (std::size_t node = 0; node < nodes.size(); ++node) {
-    scrapes.push_back(std::make_unique<Scrape>(loop, endpoints[node], base::to_string(nodes[node])));
+  const auto deadline = std::chrono::steady_clock::now() + patience;
+  std::vector<std::future<std::expected<std::string, std::string>>> scrapes;
+  for (const base::Address& node : nodes) {
+    scrapes.push_back(std::async(std::launch::async, client::look_at, node, "/metrics", deadline));
   }
-  loop.run_for(patience);
   CpuTimes times;
-  for (const auto& scrape : scrapes) {
-    const auto seconds = scrape->cpu_seconds();
+  for (auto& scrape : scrapes) {
+    const auto seconds = find_metric(scrape.get().value_or(""), "process_cpu_seconds_total");
     if (!seconds) {
       return std::nullopt;
     }

@@ -4,7 +4,7 @@
 
 #include <boost/asio/buffer.hpp>
 #include <boost/asio/connect.hpp>
-#include <boost/asio/write.hpp>
+#include <boost/asio/post.hpp>
 #include <utility>
 
 namespace parley::load {
@@ -94,19 +94,56 @@ void WatchStream::ask() {
       return;
     }
     out_ = request();
-    asio::async_write(socket_, asio::buffer(out_),
-                      [this, life](const boost::system::error_code& failed, std::size_t) {
-                        if (life != life_) {
-                          return;
-                        }
-                        if (failed) {
-                          lose("write: " + failed.message());
-                          return;
-                        }
-                        out_.clear();
-                        read();
-                      });
+    socket_.non_blocking(true);
+    if (target_.tls) {
+      tls_ =
+          std::make_unique<tls::Stream>(*target_.tls, socket_.native_handle(), target_.names[server_].host);
+      shake_hands();
+    } else {
+      write();
+    }
   });
+}
+
+void WatchStream::when(asio::socket_base::wait_type ready, void (WatchStream::*step)()) {
+  const auto then = [this, step, life = life_](const auto&...) {
+    if (life == life_) {
+      (this->*step)();
+    }
+  };
+  if (ready == asio::socket_base::wait_read && tls_ && tls_->has_unread()) {
+    asio::post(socket_.get_executor(), then);
+  } else {
+    socket_.async_wait(ready, then);
+  }
+}
+
+void WatchStream::shake_hands() {
+  switch (tls_->shake_hands()) {
+    case tls::Handshake::done:
+      return write();
+    case tls::Handshake::wants_to_read:
+      return when(asio::socket_base::wait_read, &WatchStream::shake_hands);
+    case tls::Handshake::wants_to_write:
+      return when(asio::socket_base::wait_write, &WatchStream::shake_hands);
+    case tls::Handshake::failed:
+      return lose("connect: " + tls_->failure()->why);
+  }
+}
+
+void WatchStream::write() {
+  const std::array<std::string_view, 1> rest = {out_};
+  const base::Moved sent =
+      tls_ ? tls_->write(rest)
+           : base::moved(::send(socket_.native_handle(), out_.data(), out_.size(), MSG_NOSIGNAL));
+  out_.erase(0, sent.bytes);
+  if (sent.has_ended) {
+    lose("write: the connection has ended");
+  } else if (out_.empty()) {
+    read();
+  } else {
+    when(asio::socket_base::wait_write, &WatchStream::write);
+  }
 }
 
 void WatchStream::limit_silence() {
@@ -120,19 +157,18 @@ void WatchStream::limit_silence() {
 }
 
 void WatchStream::read() {
-  const std::uint64_t life = life_;
   limit_silence();
-  socket_.async_read_some(asio::buffer(in_),
-                          [this, life](const boost::system::error_code& error, std::size_t size_bytes) {
-                            if (life != life_) {
-                              return;
-                            }
-                            if (error) {
-                              lose("read: " + error.message());
-                              return;
-                            }
-                            take(size_bytes);
-                          });
+  when(asio::socket_base::wait_read, &WatchStream::read_now);
+}
+
+void WatchStream::read_now() {
+  const base::Moved got =
+      tls_ ? tls_->read(in_) : base::moved(::recv(socket_.native_handle(), in_.data(), in_.size(), 0));
+  if (got.has_ended) {
+    lose("read: the connection has ended");
+  } else {
+    take(got.bytes);
+  }
 }
 
 void WatchStream::take(std::size_t size_bytes) {

@@ -19,6 +19,7 @@
 #include "load/deliveries.h"
 #include "load/endpoints.h"
 #include "parley/v1/api.pb.h"
+#include "tls/stream.h"
 
 namespace parley::load {
 
@@ -42,6 +43,8 @@ struct StreamTarget {
   std::string account;
   std::string token;
   std::chrono::milliseconds most_silence{0};
+  std::optional<tls::Context> tls;   // none: in clear
+  std::vector<base::Address> names;  // that the servers prove then
 };
 
 class WatchStream {
@@ -59,7 +62,12 @@ class WatchStream {
   void ask();
   // A node that says nothing for so long from now on, not even a heartbeat, is lost.
   void limit_silence();
+  // The step, when the socket is ready so.
+  void when(boost::asio::socket_base::wait_type ready, void (WatchStream::*step)());
+  void shake_hands();
+  void write();
   void read();
+  void read_now();
   void take(std::size_t size_bytes);
   // False: the stream has ended.
   [[nodiscard]] bool take_envelopes();
@@ -69,6 +77,7 @@ class WatchStream {
   StreamOwner& owner_;
   const StreamTarget target_;
   boost::asio::ip::tcp::socket socket_;
+  std::unique_ptr<tls::Stream> tls_;
   boost::asio::steady_timer timer_;  // silence, or the pause before another node is asked
   std::minstd_rand random_;
   std::size_t server_ = 0;

@@ -100,6 +100,10 @@ Watchers::Watchers(const WatchersOptions& options) : state_(std::make_unique<Sta
                       .account = {},
                       .token = {},
                       .most_silence = options.most_silence};
+  if (options.tls) {
+    target.tls = tls::Context::believing(*options.tls);
+    target.names = options.servers;
+  }
   for (std::size_t i = 0; i < options.streams; ++i) {
     const Account& account = options.accounts[i % options.accounts.size()];
     target.account = account.name;

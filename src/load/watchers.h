@@ -14,6 +14,7 @@
 #include "load/deliveries.h"
 #include "load/histogram.h"
 #include "load/load.h"
+#include "tls/types.h"
 
 namespace parley::load {
 
@@ -22,6 +23,7 @@ inline constexpr std::chrono::milliseconds kMostSilence{6'000};
 
 struct WatchersOptions {
   std::vector<base::Address> servers;  // at any port that speaks HTTP
+  std::optional<tls::Trust> tls;
   std::vector<Account> accounts;
   std::size_t streams = 0;  // stream i is of account i modulo their number
   // All begin there, and are elsewhere only when it fails. Empty: they spread.

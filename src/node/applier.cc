@@ -465,11 +465,16 @@ void Applier::give_up_state(base::Position counted_at, SteadyTime now) {
   file_.opened();  // whoever reads it looks again
 }
 
-// ---- a copy for another node ----
+// ---- a copy for another node, or a backup ----
 
 void Applier::copy_state(std::uint64_t id, const std::string& file, SteadyTime now) {
   now_ = now;
-  fail_copy("another copy is wanted");
+  constexpr const char* kForAnother = "the state is being copied for another node";
+  if (copying_ && id == kBackupCopy) {
+    outlet_.copied({.id = id, .position = {}, .size_bytes = 0, .why = kForAnother});
+    return;
+  }
+  fail_copy(kForAnother);
   copying_ = Copying{.id = id, .path = file_.path_of(file), .next_step = now};
   if (!state_ || is_behind_) {
     fail_copy("this node cannot apply what is committed");

@@ -70,6 +70,17 @@ struct WatchStart {
   std::string cluster_id;               // another cluster's: resync
 };
 
+// Where a backup goes (backup/format.h). Called from one thread at a time.
+class BackupSink {
+ public:
+  virtual ~BackupSink() = default;
+  // What it was given has not left yet: the next piece waits.
+  [[nodiscard]] virtual bool is_behind() = 0;
+  // `is_stale`: no majority could say that this node had all. False: nobody takes it any more.
+  [[nodiscard]] virtual bool on_piece(std::string bytes, base::Position position, bool is_stale) = 0;
+  virtual void on_end(const base::Result<void>& end) = 0;
+};
+
 struct PeerView {
   base::NodeId id;
   bool is_leader = false;
@@ -166,6 +177,8 @@ class ChatNode {
   // Carried out by this node if it leads, refused as not_leader otherwise: it is taken no further. Who asks
   // has the right to.
   virtual void change_cluster(ClusterOrder order, Deadline deadline, OrderCallback done) = 0;
+  // Of this node's state, while all else goes on. One at a time. Who asks has the right to.
+  virtual void back_up(std::shared_ptr<BackupSink> sink) = 0;
 
   [[nodiscard]] virtual NodeStatus status() const = 0;
   // Nothing: not founded yet; nobody has a token then.

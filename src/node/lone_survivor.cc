@@ -8,13 +8,13 @@
 #include <utility>
 
 #include "node/entry_run.h"
+#include "node/own_cluster.h"
 #include "node/snapshot_files.h"
 #include "raft/membership.h"
 
 namespace parley::node {
 namespace {
 
-constexpr std::uint64_t kFurtherOn = 1ULL << 32U;
 constexpr int kPagesAtOnce = 8'192;
 constexpr std::size_t kReadBytes = 4UL * 1024 * 1024;
 
@@ -64,24 +64,6 @@ Done copy_state(OpenedFolder& folder, const chat::StateOptions& to) {
   return {};
 }
 
-// Opened once more, a state is whole in its file, and that is synced.
-Done change_cluster(const chat::StateOptions& of, const base::ClusterId& to, base::Position applied) {
-  chat::StateResult<void> changed;
-  if (auto state = chat::StateMachine::open(of); !state) {
-    changed = std::unexpected(state.error());
-  } else if (changed = (*state)->go_on_as(to, applied); changed) {
-    changed = (*state)->commit();
-  }
-  if (changed) {
-    if (const auto state = chat::StateMachine::open(of); !state) {
-      changed = std::unexpected(state.error());
-    } else if ((*state)->checkpointed() != applied) {
-      return std::unexpected("the new state is not on the disk");
-    }
-  }
-  return changed ? Done() : std::unexpected(changed.error().what);
-}
-
 }  // namespace
 
 std::expected<void, std::string> go_on_alone(wal::FileSystem& files, const SurvivorOptions& options,
@@ -116,41 +98,10 @@ std::expected<void, std::string> go_on_alone(wal::FileSystem& files, const Survi
     return std::unexpected(folder->why_no_state + "; another node's folder may be whole");
   }
   tell(survival);
-
-  base::ClusterId new_cluster;
-  randombytes_buf(new_cluster.bytes.data(), new_cluster.bytes.size());
-  // After every term in which this node is remembered to have had more: that was another cluster.
-  raft::Term term = folder->recovered.log.hard_state.term;
-  for (const raft::StoredPlace& place : folder->recovered.peers_stored) {
-    term = std::max(term, place.term);
-  }
-  term = term.next();
-  const std::string state_file = next_state_file(folder->state_file);
-  chat::StateOptions copy = folder->state_options;
-  copy.path = options.data_folder + "/" + state_file;
-  const raft::CompactionPoint point{.index = raft::Index(survival.end.value() + kFurtherOn),
-                                    .term = term,
-                                    .configuration = {.voters = {self}},
-                                    .founding = {.configuration = folder->founding->configuration,
-                                                 .cluster_id = new_cluster,
-                                                 .state_seed = folder->founding->state_seed},
-                                    .state_file = state_file};
-  if (auto copied = copy_state(*folder, copy); !copied) {
+  if (auto copied = copy_state(*folder, next_state(*folder, options.data_folder)); !copied) {
     return copied;
   }
-  if (auto changed = change_cluster(copy, new_cluster, point.index); !changed) {
-    return changed;
-  }
-  if (auto synced = files.sync_folder(options.data_folder); !synced) {
-    return std::unexpected(synced.error().describe());
-  }
-  // With this record it is another cluster, and not before.
-  const raft::StorageBatch batch{
-      .number = 1, .hard_state = raft::HardState{.term = term}, .installed = point};
-  if (auto stored = folder->log.append(batch); !stored) {
-    return std::unexpected(stored.error().describe());
-  }
-  return {};
+  return become_own_cluster(files, *folder, options.data_folder, options.id);
 }
 
 }  // namespace parley::node

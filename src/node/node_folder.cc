@@ -258,6 +258,21 @@ wal::DiskResult<void> note_new_beginning(wal::FileSystem& files, const std::stri
 
 namespace {
 
+std::optional<std::string> refuse_by_notes(const std::string& path, const std::vector<std::string>& names) {
+  const auto has = [&names](const char* name) { return std::ranges::find(names, name) != names.end(); };
+  if (has(kRemovedFile)) {
+    return fmt::format(
+        "this node was removed from its cluster, and {} is what it had there. To join anew, start it with "
+        "--join and another --data, or add --reset once, which deletes what is there",
+        path);
+  }
+  if (has(kRestoringFolder) && !has("log")) {
+    return fmt::format(
+        "a restore into {} has not come to its end; run --restore again, or give it up by --reset", path);
+  }
+  return std::nullopt;
+}
+
 void limit_wal(wal::FileSystem& files, const std::string& path, chat::StateOptions& state) {
   if (const auto room = files.room(path)) {
     state.checkpoint_wal_size_bytes =
@@ -275,11 +290,8 @@ std::expected<OpenedFolder, std::string> open_folder(wal::FileSystem& files, con
   }
   limit_wal(files, path, state);
   const auto names = files.list(path);
-  if (names && std::ranges::find(*names, kRemovedFile) != names->end()) {
-    return std::unexpected(fmt::format(
-        "this node was removed from its cluster, and {} is what it had there. To join anew, start it with "
-        "--join and another --data, or add --reset once, which deletes what is there",
-        path));
+  if (auto refused = names ? refuse_by_notes(path, *names) : std::nullopt) {
+    return std::unexpected(*std::move(refused));
   }
   bool joins = names && std::ranges::find(*names, kJoinsFile) != names->end();
   if (names && std::ranges::find(*names, kBeginAnewFile) != names->end()) {

@@ -11,6 +11,7 @@
 #include <utility>
 
 #include "node/apply_thread.h"
+#include "node/backup_maker.h"
 #include "node/call_server.h"
 #include "node/core_inbox.h"
 #include "node/core_loop.h"
@@ -84,6 +85,7 @@ class RunningReplica final : public Replica,
   void change_cluster(ClusterOrder order, Deadline deadline, OrderCallback done) override {
     post(PendingOrder{std::move(order), deadline, std::move(done)});
   }
+  void back_up(std::shared_ptr<BackupSink> sink) override { backups_.begin(std::move(sink)); }
   [[nodiscard]] NodeStatus status() const override;
   [[nodiscard]] std::optional<chat::TokenKey> token_key() const override { return board_.token_key(); }
   [[nodiscard]] std::int64_t server_time_unix_ms() const override {
@@ -160,7 +162,9 @@ class RunningReplica final : public Replica,
   void skip_to(base::Position applied) override { hub_.skip_to(applied); }
   void read(PendingRead read) override { readers_.submit(std::move(read)); }
   void cannot_apply(const ApplyTrouble& trouble) override { post(CannotApply{trouble}); }
-  void copied(const StateCopied& copy) override { post(copy); }
+  void copied(const StateCopied& copy) override {
+    copy.id == kBackupCopy ? backups_.on_copied(copy) : post(copy);
+  }
   [[nodiscard]] std::optional<std::string> lacks_room(std::uint64_t more_bytes) const override {
     return room_.why_not(more_bytes);
   }
@@ -208,6 +212,7 @@ class RunningReplica final : public Replica,
   DiskWriter disk_;
   LogFetcher fetcher_;
   SnapshotThread snapshots_;
+  BackupMaker backups_;
   CallServer call_server_;
   Applier applier_;
   CoreLoop loop_;
@@ -245,6 +250,8 @@ RunningReplica::RunningReplica(ReplicaOptions options, wal::FileSystem& files, O
           [this](const std::string& what) { fatal(what); }),
       snapshots_({files, options_.data_folder, options_.sqlite_vfs},
                  [this](SnapshotFiles::Outcome outcome) { on_snapshot(std::move(outcome)); }),
+      backups_(*this, files, options_.data_folder, options_.sqlite_vfs,
+               [this](const std::string& file) { return copy_state(kBackupCopy, file); }),
       call_server_(
           options_.limits.max_calls, options_.limits.max_call_bytes,
           [this](const raft::Member& origin, CallReply reply) { answer_call(origin, std::move(reply)); }),
@@ -282,6 +289,7 @@ void RunningReplica::end(Farewell farewell) {
   }
   fetcher_.stop();
   snapshots_.stop();
+  backups_.stop();
   room_.stop();
   call_server_.stop();
   apply_thread_.end(farewell);

@@ -20,6 +20,8 @@ inline constexpr const char* kRemovedFile = "removed";
 inline constexpr const char* kBeginAnewFile = "begin-anew";
 // What became of that, once the folder is empty, until the cluster is heard: it must not found another.
 inline constexpr const char* kJoinsFile = "joins";
+// A folder in which a backup becomes a node's data. They move up when they are whole, the log last.
+inline constexpr const char* kRestoringFolder = "restoring";
 // As long as no other has taken its place.
 inline constexpr const char* kFirstStateFile = "state.db";
 // What is kept of one that was given up.

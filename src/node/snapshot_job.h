@@ -52,6 +52,8 @@ struct StatePlaced {
 struct TakingFailed {
   std::string why;
 };
+// The id of a copy that is for a backup, and gives way to one for another node.
+inline constexpr std::uint64_t kBackupCopy = UINT64_MAX;
 // Of the apply thread, on StatePorts::copy_state. No position: it could not be made.
 struct StateCopied {
   std::uint64_t id = 0;

@@ -31,6 +31,16 @@ void add_settings(Command& program, Settings& settings) {
        .about = "The nodes to talk to: any of them will do; kept at login (default 127.0.0.1:7700)",
        .take = addresses_into(settings.servers),
        .is_list = true},
+      {.name = "--tls",
+       .value = {},
+       .about = "The nodes speak TLS, and this system believes their certificate; kept at login",
+       .take = [&settings](const std::string& value) { return flag_into(settings.tls.emplace())(value); },
+       .may_follow_text = false},
+      {.name = "--authority",
+       .value = "FILE",
+       .about = "The nodes speak TLS, with a certificate of this authority; kept at login",
+       .take = path_into(settings.authority_file),
+       .may_follow_text = false},
       {.name = "--profile",
        .value = "NAME",
        .about = "Whose session: for several accounts side by side",
@@ -131,6 +141,7 @@ ExitCode run(int argc, char** argv) {
   add_message_commands(program);
   add_watch_command(program);
   add_chat_command(program);
+  add_export_command(program);
   add_cluster_commands(program);
   add_open_command(program);
   add_bench_command(program);
@@ -152,7 +163,7 @@ ExitCode run(int argc, char** argv) {
   auto session = Session::open(settings);
   if (!session) {
     print_error(session.error(), settings.json);
-    return ExitCode::refused;
+    return exit_code_of(session.error());
   }
   return end(*session, parsed.path.back()->run(*session));
 }

@@ -15,9 +15,14 @@ void add_message_commands(Command& program);
 void add_watch_command(Command& program);
 void add_chat_command(Command& program);
 void add_cluster_commands(Command& program);
+void add_export_command(Command& program);
 void add_open_command(Command& program);
 void add_bench_command(Command& program);
 void add_demo_command(Command& program);
+// Or to `parley cluster`.
+void add_doctor_command(Command& cluster);
+void add_backup_command(Command& cluster);
+void add_tls_commands(Command& cluster);
 
 // A command with its examples at the end of its help.
 Command& add_command(Command& above, const std::string& name, const std::string& about,

@@ -2,18 +2,16 @@
 
 #include <fmt/format.h>
 
-#include <cerrno>
 #include <chrono>
 #include <expected>
 #include <functional>
 #include <memory>
-#include <system_error>
 
-#include "base/local_socket.h"
 #include "client/admin.h"
 #include "parley/app.h"
 #include "parley/cluster_status.h"
 #include "parley/cluster_verdict.h"
+#include "parley/local_node.h"
 #include "parley/terminal_text.h"
 #include "parley/values.h"
 
@@ -32,41 +30,15 @@ struct Typed {
 };
 using TypedPtr = std::shared_ptr<Typed>;
 
-std::string folder_of(const Typed& typed) { return typed.data.empty() ? "parley-data" : typed.data; }
-
-// errno of a socket that did not open.
-ExitCode tell_no_node(const Session& session, const std::string& folder, int error) {
-  switch (error) {
-    case ENOENT:
-    case ENOTDIR:
-      return session.fail_usage(fmt::format(
-          "no node runs with its data in {}; run this on a node's machine, and name its folder with --data",
-          folder));
-    case ECONNREFUSED:
-      return session.fail(base::refused(
-          base::Code::unavailable, "NO_NODE",
-          fmt::format(
-              "the node with its data in {} does not run; start it, or run this on another node's machine",
-              folder)));
-    case EACCES:
-    case EPERM:
-      return session.fail_usage(fmt::format(
-          "the node with its data in {} is another user's; run this as that user, as with sudo -u", folder));
-    default:
-      return session.fail_usage(fmt::format("cannot open {}/{}: {}", folder, base::kAdminSocketName,
-                                            std::generic_category().message(error)));
-  }
-}
-
 // Has the node on this machine asked by `ask`, and what came of it told by `tell`.
 template <class Answer>
 ExitCode order(
     Session& session, const Typed& typed, const std::string& what,
     const std::function<client::WriteOutcome<Answer>(client::Admin&, const client::AdminCall&)>& ask,
     const std::function<std::string(const Answer&)>& tell) {
-  auto admin = client::Admin::connect(folder_of(typed));
+  auto admin = connect_to_local_node(session, typed.data);
   if (!admin) {
-    return tell_no_node(session, folder_of(typed), admin.error());
+    return admin.error();
   }
   Progress progress(what);
   const auto outcome = ask(*admin, {.timeout = session.timeout(), .stop = session.call(progress).stop});
@@ -134,9 +106,9 @@ ExitCode transfer(Session& session, const Typed& typed) {
 }
 
 ExitCode verify(Session& session, const Typed& typed) {
-  auto admin = client::Admin::connect(folder_of(typed));
+  auto admin = connect_to_local_node(session, typed.data);
   if (!admin) {
-    return tell_no_node(session, folder_of(typed), admin.error());
+    return admin.error();
   }
   Progress progress("comparing");
   const auto outcome = admin->verify({.timeout = session.timeout(), .stop = session.call(progress).stop});
@@ -155,9 +127,9 @@ ExitCode verify(Session& session, const Typed& typed) {
 
 // Of the node whose folder was named: by that, no log-in is needed. The others answer whoever has one.
 ExitCode status_here(Session& session, const Typed& typed) {
-  auto admin = client::Admin::connect(folder_of(typed));
+  auto admin = connect_to_local_node(session, typed.data);
   if (!admin) {
-    return tell_no_node(session, folder_of(typed), admin.error());
+    return admin.error();
   }
   const client::ClientOptions options = session.client_options();
   const bool asks_others = !session.json() && !options.token.empty();
@@ -239,10 +211,7 @@ void add_cluster_commands(Command& program) {
   const auto typed = std::make_shared<Typed>();
   Command& cluster =
       add_command(program, "cluster", "The nodes: who they are, and who leads", "parley cluster status");
-  const Option data{.name = "--data",
-                    .value = "DIR",
-                    .about = "The data folder of the node on this machine (default ./parley-data)",
-                    .take = text_into(typed->data)};
+  const Option data = data_option(typed->data);
   Command& looking =
       add_command(cluster, "status", "What each node says: who leads, how far it is, whether it takes writes",
                   "parley cluster status --json");
@@ -294,6 +263,9 @@ void add_cluster_commands(Command& program) {
   handing_over.arguments = {node_id(typed, Arity::optional, "Which node; without it, whichever is best")};
   handing_over.options = {data};
   handing_over.run = runs(transfer, typed);
+  add_doctor_command(cluster);
+  add_backup_command(cluster);
+  add_tls_commands(cluster);
 }
 
 }  // namespace parley::cli

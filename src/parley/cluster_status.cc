@@ -115,9 +115,12 @@ NodeViews ask_all_nodes(const v1::GetStatusResponse& first, const client::Client
         one.servers = {address};
         one.timeout = std::min(options.timeout, longest);
         one.connect_timeout = one.timeout;
-        client::Client client(std::move(one));
-        const auto status =
-            client.get_status({}, {.stop = stop, .nobody_after = std::chrono::milliseconds(0)});
+        const client::CallOptions call{.stop = stop, .nobody_after = std::chrono::milliseconds(0)};
+        auto status = client::Client(one).get_status({}, call);
+        if (!status && one.tls) {  // an organisation's certificate has the one name of them all
+          one.tls->name = options.servers.front().host;
+          status = client::Client(one).get_status({}, call);
+        }
         if (status && status->cluster_id() == first.cluster_id()) {
           const std::scoped_lock lock(mutex);
           views.emplace(status->node_id(), *status);

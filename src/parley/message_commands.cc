@@ -12,9 +12,9 @@
 #include <vector>
 
 #include "base/limits.h"
+#include "base/plain_text.h"
 #include "parley/app.h"
 #include "parley/input.h"
-#include "parley/plain_text.h"
 #include "parley/terminal_text.h"
 #include "parley/values.h"
 
@@ -38,7 +38,7 @@ base::Result<std::string> read_body() {
         usage_error("standard input cannot be read: " + std::generic_category().message(errno)));
   }
   bytes.resize(length_bytes);
-  std::string body = plain_text(bytes);
+  std::string body = base::plain_text(bytes);
   if (body.ends_with('\n')) {
     body.pop_back();
   }
@@ -58,7 +58,7 @@ base::Result<std::string> body_of(const std::vector<std::string>& words) {
     body.pop_back();
   }
   // Of UTF-16 a shell has left half the bytes: that is refused, and not guessed at.
-  return is_utf8(body) ? plain_text(body) : body;
+  return is_utf8(body) ? base::plain_text(body) : body;
 }
 
 ExitCode send(Session& session, const SendOptions& options) {

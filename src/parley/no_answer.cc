@@ -3,10 +3,12 @@
 #include <fmt/format.h>
 
 #include <chrono>
+#include <future>
 #include <set>
 
 #include "base/host_finder.h"
 #include "parley/page_probe.h"
+#include "tls/line.h"
 
 namespace parley::cli {
 namespace {
@@ -15,9 +17,35 @@ constexpr std::chrono::milliseconds kNamePatience{1'000};
 constexpr std::chrono::milliseconds kPagePatience{2'000};
 constexpr std::chrono::milliseconds kConnectPatience{500};
 
+// What gRPC does not tell. Empty: TLS is not the reason.
+std::string trouble_with_tls(const base::Address& server, const std::optional<tls::Trust>& trust) {
+  const auto context = trust ? tls::Context::believing(*trust) : tls::Context::looking();
+  auto line = tls::Line::connect(server, std::chrono::steady_clock::now() + kPagePatience, kConnectPatience);
+  const auto secured = line ? line->secure(context, server.host) : std::unexpected(line.error());
+  const std::string name = base::to_string(server);
+  if (!trust || secured) {
+    return !trust && secured
+               ? name + " speaks TLS: add --tls, or --authority with the cluster's authority.crt"
+               : "";
+  }
+  switch (secured.error().kind) {
+    case tls::Failure::Kind::gone:
+      return {};
+    case tls::Failure::Kind::not_tls:
+      return name + " does not speak TLS; --tls=false talks to it in clear";
+    case tls::Failure::Kind::unknown_authority:
+      return name + ": " + secured.error().why +
+             "; log in with --authority and that authority's file (the cluster's is authority.crt), or for a "
+             "public one with --servers and --tls";
+    default:
+      return name + ": " + secured.error().why;
+  }
+}
+
 }  // namespace
 
-std::string explain_no_answer(const std::string& message, const std::vector<base::Address>& servers) {
+std::string explain_no_answer(const std::string& message, const std::vector<base::Address>& servers,
+                              const std::optional<tls::Trust>& trust) {
   base::HostFinder hosts;
   for (const base::Address& server : servers) {
     [[maybe_unused]] const auto begun = hosts.find(server.host);  // all at once
@@ -38,9 +66,19 @@ std::string explain_no_answer(const std::string& message, const std::vector<base
   for (const std::string& host : lost) {
     found.push_back(fmt::format("the host name {} cannot be resolved", host));
   }
-  if (const auto page = find_page(pages, kPagePatience, kConnectPatience)) {
+  std::vector<std::future<std::string>> handshakes;
+  for (const base::Address& server : known) {
+    handshakes.push_back(std::async(std::launch::async, trouble_with_tls, server, trust));
+  }
+  if (const auto page = trust ? std::nullopt : find_page(pages, kPagePatience, kConnectPatience)) {
     found.push_back(fmt::format("{} serves the page; clients use another port (default 7700)",
                                 base::to_string(known[*page])));
+  }
+  for (auto& handshake : handshakes) {
+    if (std::string trouble = handshake.get(); !trouble.empty()) {
+      found.push_back(std::move(trouble));
+      break;
+    }
   }
   if (found.empty()) {
     return message;

@@ -68,10 +68,11 @@ std::vector<base::WebAddress> pages_of_cluster(Session& session) {
 // Without a session nobody says where the pages are: the usual ports of the machines that are known.
 std::vector<base::WebAddress> usual_pages(const Session& session) {
   std::vector<base::WebAddress> pages;
+  const auto scheme = session.client_options().tls ? base::WebScheme::https : base::WebScheme::http;
   for (std::uint16_t port = kFirstPort; port <= kLastPort; ++port) {
     for (const std::string& server : session.servers()) {
       if (const auto address = base::parse_address(server)) {
-        add(pages, {.at = {address->host, port}});
+        add(pages, {.scheme = scheme, .at = {address->host, port}});
       }
     }
   }

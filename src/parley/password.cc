@@ -13,9 +13,9 @@
 #include <utility>
 
 #include "base/limits.h"
+#include "base/plain_text.h"
 #include "parley/exit_code.h"
 #include "parley/input.h"
-#include "parley/plain_text.h"
 #include "parley/signals.h"
 
 namespace parley::cli {
@@ -24,7 +24,7 @@ namespace {
 // One byte at a time: what follows the line belongs to somebody else. Of a line that is too long, enough to
 // see that. Nothing: there is no line.
 std::optional<std::string> read_line() {
-  constexpr std::size_t kMost = kByteOrderMark.size() + base::kMaxPasswordBytes + 1;  // and a CR
+  constexpr std::size_t kMost = base::kByteOrderMark.size() + base::kMaxPasswordBytes + 1;  // and a CR
   std::string line;
   while (line.size() <= kMost) {
     char c = 0;
@@ -42,7 +42,7 @@ std::optional<std::string> read_line() {
 
 base::Result<Password> checked_password(std::string line) {
   std::string_view text = line;
-  text.remove_prefix(text.starts_with(kByteOrderMark) ? kByteOrderMark.size() : 0);
+  text.remove_prefix(text.starts_with(base::kByteOrderMark) ? base::kByteOrderMark.size() : 0);
   text.remove_suffix(text.ends_with('\r') ? 1 : 0);
   Password password{.text = std::string(text), .line = {}};
   if (const auto good = check_password(password.text); !good) {

@@ -12,7 +12,7 @@
 #include <fstream>
 #include <sstream>
 
-#include "parley/plain_text.h"
+#include "base/plain_text.h"
 #include "parley/terminal_text.h"
 
 namespace parley::cli {
@@ -49,10 +49,14 @@ std::string text_of(const Profile& profile) {
   for (const std::string& server : profile.servers) {
     servers.push_back(server);
   }
-  const toml::table table{{"servers", servers},
-                          {"account", profile.account},
-                          {"account_id", static_cast<std::int64_t>(profile.account_id)},
-                          {"token", profile.token}};
+  toml::table table{{"servers", servers},
+                    {"account", profile.account},
+                    {"account_id", static_cast<std::int64_t>(profile.account_id)},
+                    {"token", profile.token}};
+  if (profile.tls) {
+    table.insert("tls", true);
+    table.insert("authority", profile.authority);
+  }
   std::ostringstream text;
   text << "# Kept by parley. The token is as good as the password.\n" << table << '\n';
   return text.str();
@@ -72,10 +76,12 @@ std::string trouble_in(const toml::table& table) {
                : "line " + std::to_string(node->source().begin.line) + ": " + name + " must be a " + kind;
   };
   const auto is_text = [](const toml::node& node) { return node.is_string(); };
+  const auto is_yes_or_no = [](const toml::node& node) { return node.is_boolean(); };
   const auto is_number = [](const toml::node& node) { return node.is_integer(); };
   for (const std::string& trouble :
        {wrong("servers", is_list_of_texts, "list of texts"), wrong("account", is_text, "text"),
-        wrong("account_id", is_number, "whole number"), wrong("token", is_text, "text")}) {
+        wrong("account_id", is_number, "whole number"), wrong("token", is_text, "text"),
+        wrong("tls", is_yes_or_no, "true or a false"), wrong("authority", is_text, "text")}) {
     if (!trouble.empty()) {
       return trouble;
     }
@@ -126,7 +132,7 @@ std::expected<Profile, std::string> ProfileStore::load() const {
   }
   std::ostringstream bytes;
   bytes << file.rdbuf();
-  const std::string text = plain_text(bytes.view());
+  const std::string text = base::plain_text(bytes.view());
   if (!is_utf8(text)) {
     return damaged(file_, "the file is not UTF-8");
   }
@@ -139,6 +145,8 @@ std::expected<Profile, std::string> ProfileStore::load() const {
     profile.account = table["account"].value_or(std::string());
     profile.account_id = static_cast<std::uint64_t>(table["account_id"].value_or(std::int64_t{0}));
     profile.token = table["token"].value_or(std::string());
+    profile.tls = table["tls"].value_or(false);
+    profile.authority = table["authority"].value_or(std::string());
     if (const toml::array* const servers = table["servers"].as_array()) {
       for (const toml::node& server : *servers) {
         profile.servers.push_back(server.value_or(std::string()));

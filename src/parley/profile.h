@@ -18,6 +18,8 @@ struct Profile {
   std::string account;               // its name; empty: not logged in
   std::uint64_t account_id = 0;
   std::string token;
+  bool tls = false;
+  std::string authority;  // PEM; empty: the system's
   bool operator==(const Profile&) const = default;
 };
 

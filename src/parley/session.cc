@@ -11,6 +11,7 @@
 #include "parley/input.h"
 #include "parley/no_answer.h"
 #include "parley/terminal_text.h"
+#include "tls/folder.h"
 
 namespace parley::cli {
 namespace {
@@ -21,6 +22,25 @@ constexpr std::chrono::milliseconds kNobodyAfter{1'000};
 
 base::Error wrong_profile(std::string what) {
   return base::refused(base::Code::failed_precondition, "PROFILE", std::move(what));
+}
+
+// A session that was opened over TLS goes in clear only where somebody says so.
+base::Result<std::optional<tls::Trust>> trust_of(const Settings& settings, const Profile& profile) {
+  if (!settings.authority_file.empty()) {
+    if (settings.tls == false) {
+      return std::unexpected(usage_error("--authority does not go with --tls=false"));
+    }
+    const auto trust = tls::load_trust(settings.authority_file);
+    if (!trust) {
+      return std::unexpected(usage_error("--authority: " + trust.error()));
+    }
+    return *trust;
+  }
+  if (!settings.tls.value_or(profile.tls)) {
+    return std::nullopt;
+  }
+  const bool is_said_anew = settings.tls.has_value() && !settings.servers.empty();
+  return tls::Trust{.authorities_pem = is_said_anew ? "" : profile.authority};
 }
 
 }  // namespace
@@ -41,7 +61,13 @@ base::Result<Session> Session::open(Settings settings) {
           wrong_profile(fmt::format("{}: servers: {}", store.file().string(), address.error())));
     }
   }
-  return Session(std::move(settings), std::move(store), *std::move(profile));
+  auto trust = trust_of(settings, *profile);
+  if (!trust) {
+    return std::unexpected(trust.error());
+  }
+  Session session(std::move(settings), std::move(store), *std::move(profile));
+  session.tls_ = *std::move(trust);
+  return session;
 }
 
 std::chrono::milliseconds Session::timeout() const {
@@ -70,6 +96,7 @@ client::ClientOptions Session::client_options() const {
     options.token = profile_.token;
   }
   options.timeout = timeout();
+  options.tls = tls_;
   return options;
 }
 
@@ -87,6 +114,11 @@ std::string Session::program() const {
   }
   if (!settings_.servers.empty()) {
     program += fmt::format(" --servers {}", fmt::join(settings_.servers, ","));
+  }
+  if (!settings_.authority_file.empty()) {
+    program += " --authority " + settings_.authority_file;
+  } else if (settings_.tls == true) {
+    program += " --tls";
   }
   return program;
 }
@@ -117,7 +149,9 @@ base::Result<ProfileRoom> Session::make_room() const {
   Profile largest{.servers = servers(),
                   .account = std::string(base::kMaxNameBytes, 'x'),
                   .account_id = std::numeric_limits<std::int64_t>::max(),
-                  .token = std::string(kMaxTokenBytes, 'x')};
+                  .token = std::string(kMaxTokenBytes, 'x'),
+                  .tls = tls_ || profile_.tls,
+                  .authority = profile_.authority + (tls_ ? tls_->authorities_pem : "")};
   // What is forgotten keeps those of the profile.
   largest.servers.insert(largest.servers.end(), profile_.servers.begin(), profile_.servers.end());
   auto room = store_.make_room(largest);
@@ -133,6 +167,8 @@ base::Result<void> Session::remember(ProfileRoom& room, const v1::Account& accou
   profile_.account = account.name();
   profile_.account_id = account.id();
   profile_.token = token;
+  profile_.tls = tls_.has_value();
+  profile_.authority = tls_ ? tls_->authorities_pem : "";
   if (const auto kept = room.keep(profile_); !kept) {
     return std::unexpected(wrong_profile(fmt::format(
         "the session could not be kept: {}; parley login {} opens another", kept.error(), account.name())));
@@ -188,7 +224,7 @@ ExitCode Session::fail(const base::Error& failure) const {
   base::Error error = to_tell(failure);
   const bool nobody_answers = error.reason == "NO_CONNECTION" && interrupted_by() == 0;
   if (nobody_answers) {
-    error.message = explain_no_answer(error.message, client_options().servers);
+    error.message = explain_no_answer(error.message, client_options().servers, tls_);
   }
   if (json()) {
     print_error(error, true);

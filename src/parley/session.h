@@ -29,6 +29,8 @@ struct Settings {
   double timeout_s = 10;
   bool json = false;
   bool password_stdin = false;
+  std::optional<bool> tls;  // nothing: as the profile says
+  std::string authority_file;
 };
 
 class Session {
@@ -103,6 +105,7 @@ class Session {
   Settings settings_;
   ProfileStore store_;
   Profile profile_;
+  std::optional<tls::Trust> tls_;
   std::unique_ptr<client::Client> client_;
   Interruption::Signal interrupted_by_;
   bool has_written_ = false;

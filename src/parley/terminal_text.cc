@@ -8,7 +8,7 @@
 #include <iterator>
 #include <span>
 
-#include "parley/plain_text.h"
+#include "base/plain_text.h"
 
 namespace parley::cli {
 namespace {
@@ -142,7 +142,7 @@ std::string terminal_line(std::string_view text) { return replace(text, escaped,
 
 std::string terminal_block(std::string_view text, std::string_view indent) {
   return replace(
-      plain_text(text),
+      base::plain_text(text),
       [indent](std::uint32_t code_point) {
         if (is_in(kLineBreaks, code_point)) {
           return fmt::format("\n{}", indent);

@@ -62,6 +62,13 @@ Take flag_into(bool& into) {
   };
 }
 
+Take path_into(std::string& into) {
+  return [&into](const std::string& value) {
+    into = value;
+    return value.empty() ? std::unexpected("the path is empty") : Taken();
+  };
+}
+
 Take text_into(std::string& into) {
   return [&into](const std::string& value) {
     into = value;

@@ -13,6 +13,8 @@ namespace parley::cli {
 
 [[nodiscard]] Take flag_into(bool& into);
 [[nodiscard]] Take text_into(std::string& into);
+// Of a file or a folder: not empty, as where a script's variable is not set.
+[[nodiscard]] Take path_into(std::string& into);
 // Of an account, without the blanks that came along when it was copied.
 [[nodiscard]] Take name_into(std::string& into);
 [[nodiscard]] Take words_into(std::vector<std::string>& into);

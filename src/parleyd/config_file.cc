@@ -31,6 +31,8 @@ constexpr Key kKeys[] = {
     {"advertise-client", Kind::text},
     {"advertise-http", Kind::text},
     {"advertise-peer", Kind::text},
+    {"certificate", Kind::text},
+    {"certificate-key", Kind::text},
     {"client", Kind::text},
     {"cluster", Kind::text},
     {"data", Kind::text},
@@ -40,6 +42,7 @@ constexpr Key kKeys[] = {
     {"join", Kind::text},
     {"peer", Kind::text},
     {"priority", Kind::number},
+    {"tls", Kind::text},
 };
 
 const Key* find_key(std::string_view name) {
@@ -161,7 +164,7 @@ std::string explain(const std::vector<std::string_view>& lines, std::string_view
 }
 
 std::string unknown_key(std::string_view key) {
-  if (key == "reset" || key == "recover-alone" || key == "config") {
+  if (key == "reset" || key == "restore" || key == "recover-alone" || key == "config") {
     return quoted(key) + " stands on the command line only";
   }
   std::vector<std::string_view> names;

@@ -28,7 +28,7 @@ bool is_in_data_folder(const std::string& name) {
   const std::string file = end == std::string::npos ? name : name.substr(0, end + kEnd.size());
   return name == "log" || node::is_state(file) || node::is_left_over(file, "") ||
          name == node::kRemovedFile || name == node::kBeginAnewFile || name == node::kJoinsFile ||
-         name == base::kAdminSocketName;
+         name == node::kRestoringFolder || name == base::kAdminSocketName;
 }
 bool is_in_log(const std::string& name) { return wal::parse_segment_file_name(name).has_value(); }
 

@@ -11,13 +11,31 @@
 #include <string_view>
 #include <utility>
 
+#include "parleyd/service_manager.h"
+
 namespace parley::parleyd {
 namespace {
 
 constexpr auto kLastLinesLimit = std::chrono::milliseconds(2'000);
 constexpr std::string_view kLoggerName = "parleyd";
 
+// With the priority of syslog in front, by which the journal colours and filters.
+class JournalFormatter final : public spdlog::formatter {
+ public:
+  void format(const spdlog::details::log_msg& message, spdlog::memory_buf_t& line) override {
+    constexpr std::string_view kByLevel = "7764326";
+    fmt::format_to(std::back_inserter(line), "<{}>{}\n", kByLevel.at(static_cast<std::size_t>(message.level)),
+                   message.payload);
+  }
+  [[nodiscard]] std::unique_ptr<spdlog::formatter> clone() const override {
+    return std::make_unique<JournalFormatter>();
+  }
+};
+
 std::unique_ptr<spdlog::formatter> make_formatter() {
+  if (is_journal(STDERR_FILENO)) {
+    return std::make_unique<JournalFormatter>();
+  }
   return std::make_unique<spdlog::pattern_formatter>("%Y-%m-%d %H:%M:%S.%e %-7l %v");
 }
 

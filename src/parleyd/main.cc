@@ -3,6 +3,7 @@
 #include <google/protobuf/stubs/logging.h>
 #include <spdlog/spdlog.h>
 #include <string.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <chrono>
@@ -26,11 +27,14 @@
 #include "gateway/metrics.h"
 #include "gateway/peer_transport.h"
 #include "node/replica.h"
+#include "parleyd/certificates.h"
 #include "parleyd/data_folder.h"
 #include "parleyd/log_lines.h"
 #include "parleyd/options.h"
 #include "parleyd/process.h"
+#include "parleyd/service_manager.h"
 #include "parleyd/survivor.h"
+#include "service/readiness.h"
 #include "service/service.h"
 #include "wal/file_system.h"
 
@@ -74,9 +78,38 @@ int fail(const std::string& why) {
   return kCannotStart;
 }
 
+// What the main thread does while the node runs.
+class Rounds {
+ public:
+  Rounds(const node::ChatNode& node, gateway::Loop& loop, Certificates& certificates)
+      : node_(node), loop_(loop), certificates_(certificates) {}
+
+  // As wait_for_stop().
+  [[nodiscard]] std::optional<int> wait(std::chrono::milliseconds limit) {
+    if (const auto now = std::chrono::steady_clock::now(); now >= next_) {
+      next_ = now + std::chrono::seconds(1);
+      certificates_.look_after();
+      // Only while the thread of connections and consensus gets round to something.
+      if (has_turned_->exchange(false)) {
+        const auto reasons = service::why_not_ready(node_.status());
+        tell_manager_alive(reasons.empty() ? "ready" : reasons.front());
+        loop_.post([has_turned = has_turned_] { *has_turned = true; });
+      }
+    }
+    return wait_for_stop(limit);
+  }
+
+ private:
+  const node::ChatNode& node_;
+  gateway::Loop& loop_;
+  Certificates& certificates_;
+  std::chrono::steady_clock::time_point next_;
+  std::shared_ptr<std::atomic<bool>> has_turned_ = std::make_shared<std::atomic<bool>>(true);
+};
+
 // "ready" once it has a cluster; until then for whom it waits. Returns the signal that ends the node;
 // nothing: the node wants to end (why_it_ends).
-std::optional<int> tell_when_ready(const node::ChatNode& node, const Options& options) {
+std::optional<int> tell_when_ready(const node::ChatNode& node, const Options& options, Rounds rounds) {
   constexpr std::chrono::milliseconds kLookForCluster(20);
   constexpr std::chrono::milliseconds kLook(250);
   const auto has_cluster = [&node] { return !node.status().cluster_id.is_none(); };
@@ -91,7 +124,7 @@ std::optional<int> tell_when_ready(const node::ChatNode& node, const Options& op
         options.data_folder);
   }
   while (!signal && !has_cluster()) {
-    signal = wait_for_stop(kLookForCluster);
+    signal = rounds.wait(kLookForCluster);
   }
   if (signal) {
     return signal;
@@ -102,7 +135,7 @@ std::optional<int> tell_when_ready(const node::ChatNode& node, const Options& op
     return status.is_removed || status.begins_anew;
   };
   while (!signal && !wants_to_end()) {
-    signal = wait_for_stop(kLook);
+    signal = rounds.wait(kLook);
   }
   return signal;
 }
@@ -134,37 +167,75 @@ std::unique_ptr<gateway::AdminSocket> open_admin_socket(const Options& options, 
   return *std::move(admin);
 }
 
+std::vector<std::string> warnings_about(const Options& options) {
+  std::vector<std::string> warnings;
+  for (const base::Address& address : exposed_addresses(options)) {
+    if (leads_to_itself(address.host)) {
+      warnings.push_back(
+          base::to_string(address) +
+          " leads only to this machine, so nobody else connects there; name an address of its network");
+    } else if (options.takes_clear()) {
+      warnings.push_back(base::to_string(address) +
+                         " can be reached from other machines, and what passes there is not encrypted");
+    }
+  }
+  if (!options.tls_folder.empty() && options.insecure) {
+    warnings.emplace_back(
+        "with --insecure, nodes without a certificate are taken in, too; leave it out once all have --tls");
+  }
+  if (::access(options.tls_folder.c_str(), W_OK) != 0 && (errno == EACCES || errno == EROFS)) {
+    warnings.push_back(options.tls_folder + " cannot be written, so this node takes no one-time codes");
+  }
+  if (const auto other = other_port_than_listed(options)) {
+    warnings.push_back("--peer: " + *other);
+  }
+  if (const auto wrong_port = wrong_port_in_cluster(options)) {
+    warnings.push_back("--cluster: " + *wrong_port);
+  }
+  return warnings;
+}
+
+int check_config(const Options& options) {
+  const auto certificates = Certificates::open(options);
+  if (const std::string wrong = certificates ? certificates->objection() : certificates.error();
+      !wrong.empty()) {
+    fmt::print(stderr, "parleyd: {}\n", wrong);
+    return kCannotStart;
+  }
+  for (const std::string& warning : warnings_about(options)) {
+    fmt::print(stderr, "warning: {}\n", warning);
+  }
+  fmt::print("good: {}\n", describe_node(options));
+  return 0;
+}
+
 // Outermost first when it stops: no new calls, then the node, then its connections. The exit code; nothing:
 // it is to start again.
 std::optional<int> run(const Options& options) {
-  for (const base::Address& address : exposed_addresses(options)) {
-    if (leads_to_itself(address.host)) {
-      spdlog::warn(
-          "{} leads only to this machine, so nobody else connects there; name an address of its network",
-          base::to_string(address));
-    } else {
-      spdlog::warn("{} can be reached from other machines, and what passes there is not encrypted",
-                   base::to_string(address));
-    }
+  for (const std::string& warning : warnings_about(options)) {
+    spdlog::warn("{}", warning);
   }
-  if (const auto other = other_port_than_listed(options)) {
-    spdlog::warn("--peer: {}", *other);
+  auto certificates = Certificates::open(options);
+  if (!certificates) {
+    return fail(certificates.error());
   }
-  if (const auto wrong_port = wrong_port_in_cluster(options)) {
-    spdlog::warn("--cluster: {}", *wrong_port);
-  }
+  const gateway::Encryption encryption{.keyring = certificates->keyring(),
+                                       .takes_clear_too = options.insecure};
   const auto metrics = std::make_unique<gateway::Metrics>(PARLEY_VERSION);
   const auto files = wal::make_posix_file_system();
   // Before anything is founded or changed.
   const auto loop = std::make_shared<gateway::Loop>();
   loop->start();
   const std::shared_ptr<void> after_all_others(nullptr, [&loop](void*) { loop->stop(); });
-  auto gateway = gateway::Gateway::listen(
-      {.listen = options.http, .clients = options.client, .advertise = options.advertise_http}, loop);
+  auto gateway = gateway::Gateway::listen({.listen = options.http,
+                                           .clients = options.client,
+                                           .advertise = options.advertise_http,
+                                           .encryption = encryption},
+                                          loop);
   if (!gateway) {
     return fail(gateway.error());
   }
-  auto transport = gateway::PeerTransport::listen({.listen = options.peer}, loop);
+  auto transport = gateway::PeerTransport::listen({.listen = options.peer, .encryption = encryption}, loop);
   if (!transport) {
     // Started without --id, or on another machine than it is listed with.
     return fail(transport.error() +
@@ -190,7 +261,7 @@ std::optional<int> run(const Options& options) {
   auto service = std::make_unique<service::Service>(**replica, service_options(*metrics));
   (*gateway)->serve(*service, **replica, *metrics);
   auto admin = open_admin_socket(options, **gateway);
-  const std::optional<int> signal = tell_when_ready(**replica, options);
+  const std::optional<int> signal = tell_when_ready(**replica, options, {**replica, *loop, *certificates});
   const bool starts_again = !signal && !(*replica)->status().is_removed;
   spdlog::info("stopping: {}", why_it_ends(signal, (*replica)->status()));
   admin.reset();
@@ -214,7 +285,13 @@ int main(int argc, char** argv) {
     std::fprintf(leave.exit_code == 0 ? stdout : stderr, "%s\n", leave.text.c_str());
     return leave.exit_code;
   }
+  if (options->only_checks) {
+    return parley::parleyd::check_config(*options);
+  }
   parley::chat::stop_counting_sqlite_memory();
+  if (!options->restore_file.empty()) {
+    return parley::parleyd::restore(*options);
+  }
   parley::parleyd::prepare_process();
   if (options->recover_alone) {
     return parley::parleyd::recover_alone(*options);

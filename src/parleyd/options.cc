@@ -288,6 +288,9 @@ Parsed<void> fill_addresses(const Settings& settings, Options& options) {
     }
     options.advertise_http = *std::move(address);
   }
+  if (!options.takes_clear() && !find(settings, "advertise-http").text.contains("://")) {
+    options.advertise_http.scheme = base::WebScheme::https;
+  }
   if (!is_listed && options.join.empty()) {
     options.cluster = {{options.id, options.advertise_peer}};
   }
@@ -309,6 +312,33 @@ std::string_view key_of(const base::Address& address, const Options& options) {
   return address == options.client ? "client" : address == options.http ? "http" : "peer";
 }
 
+Parsed<void> fill_files(const Settings& settings, Options& options) {
+  for (const auto& [key, into] : {std::pair("data", &options.data_folder),
+                                  {"tls", &options.tls_folder},
+                                  {"certificate", &options.certificate_file},
+                                  {"certificate-key", &options.key_file},
+                                  {"restore", &options.restore_file}}) {
+    const Setting path = find(settings, key);
+    if (path.text == "~" || path.text.starts_with("~/")) {
+      return wrong(path, "only shells know what ~ is; write the whole path");
+    }
+    *into = path.text;
+  }
+  for (const auto& [key, needed] : {std::pair("certificate", "tls"),
+                                    {"certificate", "certificate-key"},
+                                    {"certificate-key", "certificate"}}) {
+    if (settings.contains(key) && !settings.contains(needed)) {
+      return wrong(find(settings, key), std::string("it needs --") + needed + ", too");
+    }
+  }
+  for (const char* other : {"reset", "recover-alone"}) {
+    if (settings.contains("restore") && settings.contains(other)) {
+      return wrong(find(settings, "restore"), std::string("it does not go with --") + other);
+    }
+  }
+  return {};
+}
+
 Parsed<Options> read_options(const Settings& settings) {
   Options options;
   const Setting id = find(settings, "id");
@@ -324,11 +354,10 @@ Parsed<Options> read_options(const Settings& settings) {
                  "\"" + priority.text + "\" is not a number from 0 to " + std::to_string(kMaxPriority));
   }
   options.priority = *rank;
-  const Setting data = find(settings, "data");
-  if (data.text == "~" || data.text.starts_with("~/")) {
-    return wrong(data, "only shells know what ~ is; write the whole path");
+  if (auto filled = fill_files(settings, options); !filled) {
+    return std::unexpected(std::move(filled).error());
   }
-  options.data_folder = data.text;
+  options.only_checks = settings.contains("check-config");
   options.reset = settings.contains("reset");
   options.recover_alone = settings.contains("recover-alone");
   options.insecure = settings.contains("insecure");
@@ -354,12 +383,14 @@ Parsed<Options> read_options(const Settings& settings) {
   if (!listening) {
     return std::unexpected(std::move(listening).error());
   }
-  if (const auto exposed = exposed_addresses(options); !exposed.empty() && !options.insecure) {
+  if (const auto exposed = exposed_addresses(options);
+      !exposed.empty() && !options.insecure && options.tls_folder.empty()) {
     const Setting& setting = find(settings, key_of(exposed.front(), options));
     return wrong(setting,
                  base::to_string(exposed.front()) +
-                     " can be reached from other machines, and nothing is encrypted in this version; " +
-                     (setting.place.starts_with("--") ? "say --insecure" : "add insecure = true") +
+                     " can be reached from other machines, and nothing is encrypted; " +
+                     (setting.place.starts_with("--") ? "say --tls DIR, or --insecure"
+                                                      : "add tls = \"DIR\", or add insecure = true") +
                      " if that network is yours alone");
   }
   return options;
@@ -433,7 +464,8 @@ std::optional<std::string> unreachable_in_cluster(
 std::string describe_node(const Options& options) {
   return "node " + std::to_string(options.id.value()) + " with its data in " + options.data_folder +
          "; clients connect to " + base::to_string(options.client) + ", other nodes to " +
-         base::to_string(options.peer) + ", browsers to " + base::to_string(options.http);
+         base::to_string(options.peer) + ", browsers to " + base::to_string(options.http) +
+         (options.takes_clear() ? "" : ", all over TLS");
 }
 
 std::string describe_others(const Options& options) {

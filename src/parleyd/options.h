@@ -34,9 +34,16 @@ struct Options {
   std::vector<ListedPeer> cluster;  // sorted by id, this node among them; empty: it joins another's
   std::vector<base::Address> join;  // whoever is there takes this node in, if it has no data yet
   std::uint32_t priority = 0;
+  std::string tls_folder;        // empty: all is in clear
+  std::string certificate_file;  // the organisation's; empty: the node's own is shown
+  std::string key_file;
+  std::string restore_file;
+  bool only_checks = false;
   bool reset = false;
   bool recover_alone = false;
   bool insecure = false;
+
+  [[nodiscard]] bool takes_clear() const { return tls_folder.empty() || insecure; }
 };
 
 // `arguments` without the program's name. Reads the configuration file that they name.

@@ -40,7 +40,14 @@ constexpr Flag kFlags[] = {
     {"--advertise-peer", "HOST:PORT",
      "the address that the other nodes are told, where it is not that of --peer"},
     {"--advertise-http", "URL|HOST:PORT",
-     "the address that browsers use, where it is not that of --http, as https://chat.example.org"}};
+     "the address that browsers use, where it is not that of --http, as https://chat.example.org"},
+    {"--tls", "DIR", "TLS on every port, with the cluster's authority in DIR (parley cluster init-tls)"},
+    {"--certificate", "FILE",
+     "a certificate of your own for clients and browsers, with its chain, in PEM; read again when it "
+     "changes"},
+    {"--certificate-key", "FILE", "the key of --certificate"},
+    {"--restore", "FILE",
+     "make an empty --data a cluster of this node alone with the backup in FILE, and end"}};
 
 constexpr Flag kSwitches[] = {
     {"--reset", "",
@@ -48,12 +55,15 @@ constexpr Flag kSwitches[] = {
     {"--recover-alone", "",
      "a majority of the nodes is gone for good: say what is lost, make this one a cluster of its own, and "
      "end"},
-    {"--insecure", "", "listen without encryption on addresses that others can reach"}};
+    {"--insecure", "",
+     "listen without encryption on addresses that others can reach; with --tls: take both"}};
 
 using Texts = std::map<std::string, std::string, std::less<>>;
 
 void declare(CLI::App& app, Texts& texts, std::map<std::string, bool>& switches) {
   app.set_version_flag("--version", kVersion);
+  app.footer(
+      "parleyd check-config [OPTIONS] says whether settings and certificates are good, and starts nothing.");
   app.allow_extras();                  // told in our words
   app.option_defaults()->take_last();  // of a flag that stands twice
   const auto add = [&](const Flag& flag) {
@@ -110,10 +120,13 @@ std::expected<Settings, Leave> read_settings(const std::vector<std::string>& arg
   } catch (const CLI::ParseError& error) {
     return mistake(error.what());
   }
-  if (const auto extras = app.remaining(); !extras.empty()) {
-    return not_expected(extras.front());
-  }
   Settings settings;
+  for (const std::string& extra : app.remaining()) {
+    if (extra != "check-config") {
+      return not_expected(extra);
+    }
+    settings[extra] = {"true", extra};
+  }
   for (const auto& [flag, text] : texts) {
     const auto& given = app.get_option(flag)->results();
     if (given.empty()) {

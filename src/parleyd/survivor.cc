@@ -9,6 +9,7 @@
 #include <ctime>
 
 #include "node/lone_survivor.h"
+#include "node/restore.h"
 #include "raft/membership.h"
 #include "wal/file_system.h"
 
@@ -52,6 +53,23 @@ int recover_alone(const Options& options) {
       "cluster's other nodes are no part of it: where one still exists, start it with --reset once, and with "
       "--join and the address of this node.\n",
       options.id.value());
+  return EXIT_SUCCESS;
+}
+
+int restore(const Options& options) {
+  fmt::print("Reading {}, and checking every row.\n", options.restore_file);
+  std::fflush(stdout);
+  const auto contents =
+      node::restore(*wal::make_posix_file_system(), options.restore_file, options.data_folder, options.id);
+  if (!contents) {
+    fmt::print(stderr, "--restore: {}\n", contents.error());
+    return EXIT_FAILURE;
+  }
+  fmt::print(
+      "Restored: {}.\nAccounts, passwords and sessions are those of that time, too.\nNode {} is a cluster of "
+      "its own, under a new id. Start it without --restore and --cluster; start the others with an empty "
+      "--data and --join.\n",
+      backup::describe(*contents), options.id.value());
   return EXIT_SUCCESS;
 }
 

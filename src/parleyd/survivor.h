@@ -1,12 +1,12 @@
-// For --recover-alone: says what may be lost, and makes this node a cluster of its own. Owned by: nobody. One
-// thread, before anything else runs.
+// --recover-alone and --restore: a new cluster from what is left. Each prints what it does, and returns the
+// exit code. Owned by: nobody. The main thread.
 #pragma once
 
 #include "parleyd/options.h"
 
 namespace parley::parleyd {
 
-// The exit code.
 [[nodiscard]] int recover_alone(const Options& options);
+[[nodiscard]] int restore(const Options& options);
 
 }  // namespace parley::parleyd

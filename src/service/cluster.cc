@@ -20,10 +20,25 @@ void fill_status(const Service::State& service, v1::GetStatusResponse& out) {
   out.set_version(service.options.version);
 }
 
-base::Error not_implemented(std::string_view method) {
-  return base::refused(base::Code::unimplemented, "NOT_IMPLEMENTED",
-                       std::string(method) + " is not implemented in this version.");
-}
+class BackupStream final : public node::BackupSink {
+ public:
+  explicit BackupStream(std::shared_ptr<Stream> stream) : stream_(std::move(stream)) {}
+  [[nodiscard]] bool is_behind() override { return stream_->waiting_messages() >= kWaitingPieces; }
+  [[nodiscard]] bool on_piece(std::string bytes, base::Position position, bool is_stale) override {
+    v1::BackupResponse response;
+    response.set_position(position.value());
+    response.set_data(std::move(bytes));
+    response.set_stale(is_stale);
+    return stream_->send(response.SerializeAsString());
+  }
+  void on_end(const base::Result<void>& end) override {
+    stream_->finish(end ? base::Error{.code = base::Code::ok} : end.error());
+  }
+
+ private:
+  static constexpr std::size_t kWaitingPieces = 4;
+  std::shared_ptr<Stream> stream_;
+};
 
 // Ends a stream when its session ends; shows no events.
 class SessionGuard : public node::WatchSink {
@@ -114,7 +129,11 @@ void watch_status(const std::shared_ptr<Stream>& stream, const v1::WatchStatusRe
 }
 
 void backup(const std::shared_ptr<Stream>& stream, const v1::BackupRequest&) {
-  stream->finish(stream->is_admin() ? not_implemented("Backup") : admin_only("Backup"));
+  if (stream->is_admin()) {
+    stream->service().node.back_up(std::make_shared<BackupStream>(stream));
+  } else {
+    stream->finish(admin_only("Backup"));
+  }
 }
 
 }  // namespace parley::service

@@ -47,6 +47,11 @@ class Outbox : public ReplyStream {
     return true;
   }
 
+  [[nodiscard]] std::size_t waiting_messages() override {
+    const std::scoped_lock lock(mutex_);
+    return messages_.size();
+  }
+
   // The first reason counts: a stream that its carrier has ended takes no more, and looks slow to the
   // service.
   void finish(const base::Error& why) override {

@@ -54,6 +54,8 @@ class ReplyStream {
   // False: its bounded queue is full, nobody reads any more, or whoever carries it has ended it. The service
   // then finishes the stream.
   [[nodiscard]] virtual bool send(std::string message) = 0;
+  // For who can wait with what it sends.
+  [[nodiscard]] virtual std::size_t waiting_messages() { return 0; }
   virtual void finish(const base::Error& why) = 0;
 };
 

@@ -28,6 +28,11 @@ bool Stream::send(std::string message) {
   return false;
 }
 
+std::size_t Stream::waiting_messages() {
+  const std::scoped_lock lock(mutex_);
+  return out_ ? out_->waiting_messages() : 0;
+}
+
 void Stream::finish(const base::Error& why) {
   const std::scoped_lock lock(mutex_);
   if (out_) {

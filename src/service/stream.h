@@ -27,6 +27,7 @@ class Stream {
   // False: the stream is over; nothing is sent any more. One that does not take a message is finished with
   // RESOURCE_EXHAUSTED.
   [[nodiscard]] bool send(std::string message);
+  [[nodiscard]] std::size_t waiting_messages();
   void finish(const base::Error& why);
 
   // What the stream lives on, until it is closed: a subscription that comes too late is given up at once.

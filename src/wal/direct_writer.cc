@@ -10,13 +10,13 @@
 
 namespace parley::wal {
 // By its number: the file may have been renamed since.
-std::optional<DirectWriter> DirectWriter::open(const Descriptor& file) {
+std::optional<DirectWriter> DirectWriter::open(const base::Descriptor& file) {
   const std::string path = "/proc/self/fd/" + std::to_string(file.number());
-  Descriptor descriptor(::open(path.c_str(), O_RDWR | O_DIRECT | O_DSYNC | O_CLOEXEC));
+  base::Descriptor descriptor(::open(path.c_str(), O_RDWR | O_DIRECT | O_DSYNC | O_CLOEXEC));
   return descriptor.number() < 0 ? std::nullopt : std::optional(DirectWriter(std::move(descriptor)));
 }
 
-int DirectWriter::write(const Descriptor& file, std::uint64_t offset_bytes, std::string_view bytes) {
+int DirectWriter::write(const base::Descriptor& file, std::uint64_t offset_bytes, std::string_view bytes) {
   while (!bytes.empty()) {
     const std::uint64_t at = offset_bytes / kBlockBytes * kBlockBytes;
     const std::size_t head_bytes = offset_bytes - at;
@@ -40,7 +40,7 @@ int DirectWriter::write(const Descriptor& file, std::uint64_t offset_bytes, std:
 }
 
 // Whatever fails from here on, the file's last block is not known any more.
-int DirectWriter::begin_block(const Descriptor& file, std::uint64_t at, std::size_t head_bytes) {
+int DirectWriter::begin_block(const base::Descriptor& file, std::uint64_t at, std::size_t head_bytes) {
   const bool is_kept = std::exchange(kept_at_, std::nullopt) == at;
   if (head_bytes == 0) {
     return 0;

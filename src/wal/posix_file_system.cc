@@ -12,7 +12,7 @@
 #include <system_error>
 #include <utility>
 
-#include "wal/descriptor.h"
+#include "base/descriptor.h"
 #include "wal/direct_writer.h"
 #include "wal/file_system.h"
 
@@ -27,7 +27,8 @@ std::unexpected<DiskError> failed(std::string operation, std::string path, int e
       DiskError{.operation = std::move(operation), .path = std::move(path), .errno_value = errno_value});
 }
 
-DiskResult<Descriptor> open_descriptor(const std::string& operation, const std::string& path, int flags) {
+DiskResult<base::Descriptor> open_descriptor(const std::string& operation, const std::string& path,
+                                             int flags) {
   int number = -1;
   do {
     number = ::open(path.c_str(), flags | O_CLOEXEC, kFileMode);
@@ -35,12 +36,12 @@ DiskResult<Descriptor> open_descriptor(const std::string& operation, const std::
   if (number < 0) {
     return failed(operation, path, errno);
   }
-  return Descriptor(number);
+  return base::Descriptor(number);
 }
 
 class PosixFile final : public File {
  public:
-  PosixFile(Descriptor descriptor, std::string path)
+  PosixFile(base::Descriptor descriptor, std::string path)
       : descriptor_(std::move(descriptor)), path_(std::move(path)) {}
 
   DiskResult<void> write_at(std::uint64_t offset_bytes, std::string_view bytes) override {
@@ -109,7 +110,7 @@ class PosixFile final : public File {
   }
 
  private:
-  Descriptor descriptor_;
+  base::Descriptor descriptor_;
   std::string path_;
   std::optional<DirectWriter> direct_;
   bool has_tried_direct_ = false;
@@ -117,16 +118,17 @@ class PosixFile final : public File {
 
 class PosixFolderLock final : public FolderLock {
  public:
-  PosixFolderLock(Descriptor folder, Descriptor file) : folder_(std::move(folder)), file_(std::move(file)) {}
+  PosixFolderLock(base::Descriptor folder, base::Descriptor file)
+      : folder_(std::move(folder)), file_(std::move(file)) {}
 
  private:
-  Descriptor folder_;
-  Descriptor file_;
+  base::Descriptor folder_;
+  base::Descriptor file_;
 };
 
 // Of a folder on a server, flock() tells other machines nothing. This lock of a file they hear of, where the
 // server has locks at all. It is a process's, not a descriptor's: nothing else may open and close this file.
-DiskResult<Descriptor> lock_for_other_machines(const std::string& folder) {
+DiskResult<base::Descriptor> lock_for_other_machines(const std::string& folder) {
   const std::string path = folder + "/lock";
   auto descriptor = open_descriptor("lock", path, O_RDWR | O_CREAT | O_NOFOLLOW);
   if (!descriptor) {

@@ -300,6 +300,7 @@ class LonelyNode : public node::ChatNode {
   void call_leader(node::CallToLeader, node::ApiCallback) override {}
   void set_api_handler(std::weak_ptr<node::ApiHandler>) override {}
   void change_cluster(node::ClusterOrder, node::Deadline, node::OrderCallback) override {}
+  void back_up(std::shared_ptr<node::BackupSink>) override {}
   [[nodiscard]] node::NodeStatus status() const override {
     node::NodeStatus status;
     status.trouble = "the disk is \"full\"";

@@ -24,7 +24,7 @@ class PageFiles : public ::testing::Test {
     request.verb = gateway::Verb::get;
     request.path = path;
     request.headers = {{"accept-encoding", accepted}, {"if-none-match", known}};
-    return gateway::Page(kFiles).get(request, "'self' http://127.0.0.1:8081");
+    return gateway::Page(kFiles).get(request, "'self' http://127.0.0.1:8081", false);
   }
   static std::string header(const gateway::Response& response, std::string_view name) {
     const auto found =
@@ -52,6 +52,14 @@ TEST_F(PageFiles, TheSmallestFormThatIsTaken) {
     EXPECT_EQ(response->bytes(), row.bytes) << row.accepted;
     EXPECT_EQ(header(*response, "Vary"), "Accept-Encoding");
     EXPECT_EQ(header(*response, "Content-Type"), "text/html; charset=utf-8");
+  }
+}
+
+TEST_F(PageFiles, OverTlsTheDocumentAloneIsNotCompressed) {
+  for (const auto& [path, bytes] : {std::pair("/", "<html>"), {"/assets/page-1x2y.js", "B2"}}) {
+    EXPECT_EQ(
+        gateway::Page(kFiles).get({.path = path, .headers = {{"accept-encoding", "br"}}}, "", true)->bytes(),
+        bytes);
   }
 }
 

@@ -19,14 +19,16 @@ ALLOWED = {
     "raft": {"base"},
     "wal": {"base", "raft"},
     "chat": {"base"},
-    "node": {"base", "raft", "wal", "chat"},
+    "tls": {"base"},
+    "backup": {"base"},
+    "node": {"base", "raft", "wal", "chat", "backup"},
     "service": {"base", "raft", "wal", "chat", "node"},
-    "gateway": {"base", "raft", "wal", "chat", "node", "service"},
-    "client": {"base"},
+    "gateway": {"base", "raft", "wal", "chat", "node", "service", "tls"},
+    "client": {"base", "tls"},
     "sim": {"base", "raft", "wal", "chat", "node"},
-    "parleyd": {"base", "raft", "wal", "chat", "node", "service", "gateway"},
-    "load": {"base", "client"},
-    "parley": {"base", "client", "load"},
+    "parleyd": {"base", "raft", "wal", "chat", "backup", "node", "service", "gateway", "tls"},
+    "load": {"base", "client", "tls"},
+    "parley": {"base", "backup", "client", "load", "tls"},
 }
 
 SQLITE = r"sqlite3\.h|sqlite3ext\.h|SQLiteCpp/.*"

@@ -4,7 +4,7 @@ target_include_directories(parley_cli_runner PUBLIC ${PROJECT_SOURCE_DIR})
 target_link_libraries(parley_cli_runner PUBLIC parley_options parley_base fmt::fmt)
 
 parley_test(parley_parts_test
-  SOURCES bench_parts_test.cc chat_log_test.cc command_line_test.cc interruption_test.cc plain_text_test.cc profile_test.cc progress_test.cc terminal_text_test.cc typed_line_test.cc
+  SOURCES bench_parts_test.cc chat_log_test.cc command_line_test.cc diagnosis_test.cc interruption_test.cc profile_test.cc progress_test.cc terminal_text_test.cc typed_line_test.cc
   DEPENDS parley_cli)
 
 parley_test(parley_demo_test

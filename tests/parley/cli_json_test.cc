@@ -29,7 +29,7 @@ struct Command {
   bool calls_a_node = true;
 };
 
-// By name. Missing: `open`, `demo` and `bench` print JSON where there are nodes, `chat` never does.
+// By name. Missing: `export`, `open`, `demo` and `bench` print JSON where there are nodes, `chat` never does.
 std::map<std::string, Command> all_commands() {
   const std::string password = "correct horse\n";
   return {
@@ -47,6 +47,7 @@ std::map<std::string, Command> all_commands() {
       {"unread", {}},
       {"watch", {{"--count", "1"}, ""}},
       {"chat", {{"bob"}, "", true, false, false}},
+      {"export", {{""}, "", false, false, false}},
       {"cluster", {{"status"}, ""}},
       {"open", {{"--print", "--http", "127.0.0.1:1"}, "", false, false, false}},
       {"demo", {{"--pause", "nan"}, "", false, false, false}},

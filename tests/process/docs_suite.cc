@@ -33,7 +33,8 @@ std::vector<fs::path> pages() {
   base::ensure(source != nullptr, "ctest names the source folder");
   std::vector<fs::path> pages = {fs::path(source) / "README.md", fs::path(source) / "CONTRIBUTING.md"};
   for (const auto& entry : fs::directory_iterator(fs::path(source) / "docs")) {
-    if (entry.path().extension() == ".md") {
+    // That page's commands need machines of their own: tests/operating/manual_soak.py.
+    if (entry.path().extension() == ".md" && entry.path().stem() != "operating") {
       pages.push_back(entry.path());
     }
   }

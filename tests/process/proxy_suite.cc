@@ -1,4 +1,4 @@
-// Proxies in front of a node, each with the configuration that docs/operating.md shows: the page's calls go
+// Proxies in front of a node, each with the configuration that docs/proxies.md shows: the page's calls go
 // through, and what happens is told at once.
 #include <fmt/format.h>
 #include <gmock/gmock.h>
@@ -131,10 +131,10 @@ class ProxySuite : public ::testing::TestWithParam<Proxy> {
  protected:
   // The one block of the page whose language is the proxy's.
   static std::string documented() {
-    const std::string page = text_of(source_folder() / "docs/operating.md");
+    const std::string page = text_of(source_folder() / "docs/proxies.md");
     const std::string fence = "\n```" + GetParam().name + "\n";
     const auto begin = page.find(fence);
-    EXPECT_NE(begin, std::string::npos) << "docs/operating.md has no block of " << GetParam().name;
+    EXPECT_NE(begin, std::string::npos) << "docs/proxies.md has no block of " << GetParam().name;
     return begin == std::string::npos
                ? ""
                : page.substr(begin + fence.size(), page.find("\n```", begin + 1) + 1 - begin - fence.size());

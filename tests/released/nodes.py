@@ -69,6 +69,8 @@ class Cluster:
         self.ids = range(1, count + 1)
         self.client, self.peer, self.http = ({i: free_port() for i in self.ids} for _ in range(3))
         self.running = {}
+        self.flags = {}  # more of them, by node
+        self.tls = None  # an ssl.SSLContext for requests
 
     def __enter__(self):
         return self
@@ -101,7 +103,7 @@ class Cluster:
                 [self.build / "parleyd", "--id", str(node), "--data", self.folder / f"n{node}",
                  *(["--cluster", members] if node in self.ids else ["--join", f"127.0.0.1:{self.peer[1]}"]),
                  "--client", f"127.0.0.1:{self.client[node]}", "--peer", f"127.0.0.1:{self.peer[node]}",
-                 "--http", f"127.0.0.1:{self.http[node]}"], stdout=log, stderr=log)
+                 "--http", f"127.0.0.1:{self.http[node]}", *self.flags.get(node, [])], stdout=log, stderr=log)
 
     def stop(self, how=signal.SIGTERM):
         for process in self.running.values():
@@ -137,6 +139,8 @@ class Cluster:
     def request(self, node, verb, path, body=None, headers=None):
         """(status, headers, body)"""
         connection = http.client.HTTPConnection("127.0.0.1", self.http[node], timeout=PATIENCE_S)
+        if self.tls:
+            connection = http.client.HTTPSConnection("127.0.0.1", self.http[node], timeout=PATIENCE_S, context=self.tls)
         with contextlib.closing(connection):
             connection.request(verb, path, body, headers or {})
             answer = connection.getresponse()

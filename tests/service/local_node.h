@@ -34,6 +34,7 @@ class LocalNode : public node::ChatNode {
   void set_api_handler(std::weak_ptr<node::ApiHandler> handler) override;
   // As answer_orders() says; not_leader before.
   void change_cluster(node::ClusterOrder order, node::Deadline deadline, node::OrderCallback done) override;
+  void back_up(std::shared_ptr<node::BackupSink>) override {}
   [[nodiscard]] node::NodeStatus status() const override;
   [[nodiscard]] std::optional<chat::TokenKey> token_key() const override;
   [[nodiscard]] std::int64_t server_time_unix_ms() const override;

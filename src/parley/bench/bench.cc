@@ -49,8 +49,12 @@ void tell_left(const Session& session, const std::vector<load::AccountLeft>& lef
   for (const load::AccountLeft& account : left) {
     names += fmt::format("{}{} (password {})", names.empty() ? "" : ", ", account.name, account.password);
   }
+  const auto trust = session.client_options().tls;
   const std::string program =
-      fmt::format("parley --profile bench --servers {}", fmt::join(session.servers(), ","));
+      fmt::format("parley --profile bench --servers {}{}", fmt::join(session.servers(), ","),
+                  !trust                           ? ""
+                  : trust->authorities_pem.empty() ? " --tls"
+                                                   : " --authority authority.crt");
   const base::Error error =
       base::refused(base::Code::unavailable, "ACCOUNTS_LEFT",
                     fmt::format("these accounts could not be deleted: {}; to do it, for each: {} login NAME, "
@@ -69,6 +73,10 @@ ExitCode run_bench(Session& session, const BenchOptions& options) {
   if (options.kind == BenchKind::watch && !load::Watchers::may_open(options.watchers)) {
     return session.fail_usage(
         fmt::format("{} watchers need more open files than are allowed here (ulimit -Hn)", options.watchers));
+  }
+  if (options.kind == BenchKind::failover && session.servers().size() == 1 && !session.json()) {
+    print_trouble(
+        "only one address is known, so nothing goes on while it is down; name all nodes with --servers");
   }
   // Until the accounts are gone, no signal ends the program by itself, nor does a reader who has left.
   const Signals held({SIGINT, SIGTERM, SIGHUP, SIGPIPE});

@@ -71,6 +71,7 @@ bool Measurement::is_interrupted() const { return progress_.interruption().stop_
 load::LoadOptions Measurement::load_options() const {
   const bool has_rate = options_.rate_per_s > 0;
   return {.servers = ground_.client_options().servers,
+          .tls = ground_.client_options().tls,
           .accounts = ground_.accounts(),
           .clients = options_.clients > 0 ? options_.clients
                      : has_rate           ? kMostUnderWay
@@ -106,6 +107,7 @@ std::optional<base::Error> Measurement::open_watches() {
   progress_.set("opening the watches");
   watchers_ =
       std::make_unique<load::Watchers>(load::WatchersOptions{.servers = ground_.client_options().servers,
+                                                             .tls = ground_.client_options().tls,
                                                              .accounts = ground_.accounts(),
                                                              .streams = options_.watchers,
                                                              .server = {}});

@@ -1,10 +1,10 @@
-#include "parley/plain_text.h"
+#include "base/plain_text.h"
 
 #include <cstddef>
 #include <cstdint>
 #include <optional>
 
-namespace parley::cli {
+namespace parley::base {
 namespace {
 
 void append_utf8(std::string& out, std::uint32_t code_point) {
@@ -77,4 +77,4 @@ std::string plain_text(std::string_view bytes) {
                                                                 : bytes);
 }
 
-}  // namespace parley::cli
+}  // namespace parley::base

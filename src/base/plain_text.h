@@ -7,11 +7,11 @@
 #include <string>
 #include <string_view>
 
-namespace parley::cli {
+namespace parley::base {
 
 inline constexpr std::string_view kByteOrderMark = "\xef\xbb\xbf";
 
 // What is neither UTF-8 nor such UTF-16 stays as it is: whoever checks it refuses it.
 [[nodiscard]] std::string plain_text(std::string_view bytes);
 
-}  // namespace parley::cli
+}  // namespace parley::base

@@ -1,11 +1,11 @@
-#include "parley/plain_text.h"
+#include "base/plain_text.h"
 
 #include <gtest/gtest.h>
 
 #include <string>
 #include <string_view>
 
-namespace parley::cli {
+namespace parley::base {
 namespace {
 
 using std::string_view_literals::operator""sv;
@@ -33,4 +33,4 @@ TEST(PlainText, HalfACharacterStaysWhatItIs) {
 }
 
 }  // namespace
-}  // namespace parley::cli
+}  // namespace parley::base

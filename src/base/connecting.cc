@@ -1,4 +1,4 @@
-#include "gateway/connecting.h"
+#include "base/connecting.h"
 
 #include <netdb.h>
 #include <netinet/in.h>
@@ -8,7 +8,7 @@
 
 #include <cerrno>
 
-namespace parley::gateway {
+namespace parley::base {
 
 int begin_to_connect(const std::string& host, std::uint16_t port) {
   addrinfo wanted{};
@@ -29,4 +29,10 @@ int begin_to_connect(const std::string& host, std::uint16_t port) {
   return socket;
 }
 
-}  // namespace parley::gateway
+bool is_connected(int socket) {
+  int error = 0;
+  socklen_t size = sizeof error;
+  return ::getsockopt(socket, SOL_SOCKET, SO_ERROR, &error, &size) == 0 && error == 0;
+}
+
+}  // namespace parley::base

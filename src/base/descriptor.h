@@ -1,11 +1,11 @@
-// Private to wal: a file descriptor that is closed with its owner. Owned by: whoever holds it.
+// Descriptor: a file descriptor that is closed with its owner. Owned by: whoever holds it.
 #pragma once
 
 #include <unistd.h>
 
 #include <utility>
 
-namespace parley::wal {
+namespace parley::base {
 
 class Descriptor {
  public:
@@ -26,4 +26,4 @@ class Descriptor {
   int number_;
 };
 
-}  // namespace parley::wal
+}  // namespace parley::base

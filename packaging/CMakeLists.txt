@@ -1,0 +1,42 @@
+# What `cmake --install` puts into a prefix, and the Debian package of the machine's own architecture.
+include(GNUInstallDirs)
+find_package(Python3 REQUIRED COMPONENTS Interpreter)
+
+set(made ${CMAKE_CURRENT_BINARY_DIR}/share)
+add_custom_command(
+  OUTPUT ${made}/man/man1/parley.1.gz
+  COMMAND Python3::Interpreter -B ${CMAKE_CURRENT_SOURCE_DIR}/from_help.py ${PROJECT_BINARY_DIR} ${made}
+  DEPENDS parley parleyd from_help.py
+  COMMENT "Writing man pages and completions"
+  VERBATIM)
+add_custom_target(parley_installed ALL DEPENDS ${made}/man/man1/parley.1.gz)
+
+install(TARGETS parley parleyd COMPONENT programs)
+install(DIRECTORY ${made}/ TYPE DATA COMPONENT programs)
+install(DIRECTORY monitoring/ DESTINATION ${CMAKE_INSTALL_DATADIR}/parley COMPONENT programs)
+install(DIRECTORY ${PROJECT_SOURCE_DIR}/docs TYPE DOC COMPONENT programs)
+install(FILES ${PROJECT_SOURCE_DIR}/README.md debian/copyright TYPE DOC COMPONENT programs)
+# Where the manual's links lead.
+install(FILES parleyd.toml parleyd.service DESTINATION ${CMAKE_INSTALL_DOCDIR}/packaging COMPONENT programs)
+install(DIRECTORY ${PROJECT_SOURCE_DIR}/proto/parley/v1 DESTINATION ${CMAKE_INSTALL_DOCDIR}/proto/parley COMPONENT programs)
+# Outside every prefix, so in the package alone.
+install(FILES parleyd.toml DESTINATION /etc/parley COMPONENT service EXCLUDE_FROM_ALL)
+install(FILES parleyd.service DESTINATION /lib/systemd/system COMPONENT service EXCLUDE_FROM_ALL)
+
+set(CPACK_GENERATOR DEB)
+set(CPACK_DEB_COMPONENT_INSTALL ON)
+set(CPACK_COMPONENTS_ALL programs service)
+set(CPACK_COMPONENTS_GROUPING ALL_COMPONENTS_IN_ONE)
+set(CPACK_STRIP_FILES ON)
+set(CPACK_PACKAGE_CONTACT "Parley's maintainers <maintainers@parley.invalid>")
+set(CPACK_PACKAGE_DESCRIPTION_SUMMARY "chat that survives the loss of machines")
+set(CPACK_PACKAGE_DESCRIPTION "Three to seven machines each run parleyd. Any minority of them can fail while
+people go on chatting, in a browser or with the command parley.")
+set(CPACK_DEBIAN_FILE_NAME DEB-DEFAULT)
+set(CPACK_DEBIAN_PACKAGE_SECTION net)
+set(CPACK_DEBIAN_PACKAGE_SHLIBDEPS ON)
+set(CPACK_DEBIAN_PACKAGE_DEPENDS "adduser, ca-certificates")
+set(CPACK_DEBIAN_PACKAGE_CONTROL_STRICT_PERMISSION ON)
+set(CPACK_DEBIAN_PACKAGE_CONTROL_EXTRA conffiles postinst prerm postrm)
+list(TRANSFORM CPACK_DEBIAN_PACKAGE_CONTROL_EXTRA PREPEND ${CMAKE_CURRENT_SOURCE_DIR}/debian/)
+include(CPack)

@@ -1,0 +1,54 @@
+# Alert rules for Prometheus. They take the nodes of one cluster for the job "parley".
+groups:
+  - name: parley
+    rules:
+      - alert: ParleyNodeDown
+        expr: up{job="parley"} == 0
+        for: 2m
+        labels: {severity: warning}
+        annotations: {summary: "{{ $labels.instance }} does not answer. Start it, or replace it."}
+      - alert: ParleyTakesNoWrites
+        expr: (max(parley_writable) or vector(0)) == 0
+        for: 30s
+        labels: {severity: critical}
+        annotations: {summary: "Nobody can send. Start a majority of the nodes, or free their disks."}
+      - alert: ParleyNodeInTrouble
+        expr: parley_trouble == 1 or parley_writable == 0
+        for: 2m
+        labels: {severity: warning}
+        annotations: {summary: "{{ $labels.instance }} is unwell. parley cluster doctor says why."}
+      - alert: ParleyDataDiffer
+        expr: parley_differing_nodes > 0
+        for: 10m
+        labels: {severity: critical}
+        annotations: {summary: "Nodes have different data. Run parley cluster verify."}
+      - alert: ParleyDiskFills
+        expr: parley_disk_full == 1 or parley_disk_free_bytes < 2^30
+        for: 5m
+        labels: {severity: warning}
+        annotations: {summary: "{{ $labels.instance }} has less than 1 GiB free."}
+      - alert: ParleyDiskIsSlow
+        expr: rate(parley_log_write_seconds_total[5m]) / rate(parley_log_writes_total[5m]) > 0.05
+        for: 10m
+        labels: {severity: warning}
+        annotations: {summary: "{{ $labels.instance }} takes more than 50 ms for a write."}
+      - alert: ParleyElectsOften
+        expr: max(changes(parley_term[15m])) > 5
+        for: 5m
+        labels: {severity: warning}
+        annotations: {summary: "The leader keeps changing. Look at disks, load and network."}
+      - alert: ParleyClockIsWrong
+        expr: abs(parley_clock_seconds - timestamp(parley_clock_seconds)) > 15
+        for: 10m
+        labels: {severity: warning}
+        annotations: {summary: "{{ $labels.instance }} has a wrong clock. Turn NTP on."}
+      - alert: ParleyCertificateExpires
+        expr: parley_certificate_expiry_timestamp_seconds - time() < 14 * 86400
+        for: 1h
+        labels: {severity: warning}
+        annotations: {summary: "{{ $labels.instance }} needs a new certificate within 14 days."}
+      - alert: ParleyTwoClusters
+        expr: count(count by (id) (parley_cluster_info{id!=""})) > 1
+        for: 1m
+        labels: {severity: critical}
+        annotations: {summary: "The nodes are of different clusters. parley cluster doctor says which."}

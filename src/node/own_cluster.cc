@@ -1,0 +1,76 @@
+#include "node/own_cluster.h"
+
+#include <sodium.h>
+
+#include <algorithm>
+
+#include "node/snapshot_files.h"
+
+namespace parley::node {
+namespace {
+
+constexpr std::uint64_t kFurtherOn = 1ULL << 32U;
+
+// Completes `point` by what the state says.
+chat::StateResult<void> move_state_on(const chat::StateOptions& options, raft::CompactionPoint& point) {
+  auto state = chat::StateMachine::open(options);
+  if (!state) {
+    return std::unexpected(state.error());
+  }
+  point.index = raft::Index((*state)->applied().value() + kFurtherOn);
+  point.founding.state_seed = (*state)->seed();
+  auto changed = (*state)->go_on_as(point.founding.cluster_id, point.index);
+  if (changed) {
+    changed = (*state)->commit();
+  }
+  if (!changed) {
+    return changed;
+  }
+  // Opened once more, a state is whole in its file, and that is synced.
+  state->reset();
+  const auto again = chat::StateMachine::open(options);
+  if (!again || (*again)->checkpointed() != point.index) {
+    return std::unexpected(again ? chat::StateError{.what = "the new state is not on the disk"}
+                                 : again.error());
+  }
+  return {};
+}
+
+}  // namespace
+
+chat::StateOptions next_state(const OpenedFolder& folder, const std::string& path) {
+  chat::StateOptions options = folder.state_options;
+  options.path = path + "/" + next_state_file(folder.state_file);
+  return options;
+}
+
+std::expected<void, std::string> become_own_cluster(wal::FileSystem& files, OpenedFolder& folder,
+                                                    const std::string& path, base::NodeId id) {
+  // After every term in which this node is remembered to have had more: that was another cluster.
+  raft::Term term = folder.recovered.log.hard_state.term;
+  for (const raft::StoredPlace& place : folder.recovered.peers_stored) {
+    term = std::max(term, place.term);
+  }
+  const raft::Configuration alone{.voters = {{id, folder.recovered.incarnation}}};
+  raft::CompactionPoint point{
+      .term = term.next(),
+      .configuration = alone,
+      .founding = {.configuration = folder.founding ? folder.founding->configuration : alone},
+      .state_file = next_state_file(folder.state_file)};
+  randombytes_buf(point.founding.cluster_id.bytes.data(), point.founding.cluster_id.bytes.size());
+  if (auto moved = move_state_on(next_state(folder, path), point); !moved) {
+    return std::unexpected(moved.error().what);
+  }
+  if (auto synced = files.sync_folder(path); !synced) {
+    return std::unexpected(synced.error().describe());
+  }
+  // With this record it is another cluster, and not before.
+  const raft::StorageBatch batch{
+      .number = 1, .hard_state = raft::HardState{.term = point.term}, .installed = point};
+  if (auto stored = folder.log.append(batch); !stored) {
+    return std::unexpected(stored.error().describe());
+  }
+  return {};
+}
+
+}  // namespace parley::node

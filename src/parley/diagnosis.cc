@@ -1,0 +1,172 @@
+#include "parley/diagnosis.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <cmath>
+#include <map>
+
+namespace parley::cli {
+namespace {
+
+constexpr double kMiB = 1024 * 1024;
+constexpr double kLittleRoom_bytes = 1024 * kMiB;
+constexpr double kSlowSync_s = 0.05;
+constexpr double kClockApart_s = 5;
+constexpr double kOneDay_s = 86'400;
+constexpr double kRenewWithin_s = 14 * kOneDay_s;
+
+// Without its subject, and of "node N".
+using Complaint = std::optional<Finding>;
+
+Complaint complain(Health health, std::string what, std::string cure) {
+  return Finding{{}, health, std::move(what), std::move(cure)};
+}
+
+Finding of_majority(const std::vector<NodeSeen>& nodes, bool is_writable) {
+  const auto voters = std::ranges::count_if(nodes, &NodeSeen::is_voter);
+  const auto living = std::ranges::count_if(nodes, [](const NodeSeen& node) {
+    return node.is_voter &&
+           (node.report ? node.report->is_writable && !node.report->is_foreign : node.is_heard);
+  });
+  const auto spare = living - (voters / 2 + 1);
+  if (!is_writable) {
+    return {"majority", Health::wrong, "the node on this machine takes no writes",
+            "start the missing nodes; if most are gone for good, see --recover-alone in the manual"};
+  }
+  if (spare <= 0) {
+    return {"majority", Health::warning,
+            fmt::format("voters at work: {} of {}; the next failure stops the chat", living, voters),
+            living < voters ? "start the missing nodes"
+                            : "add nodes with parleyd --join: three survive one failure"};
+  }
+  return {"majority",
+          Health::ok,
+          fmt::format("voters at work: {} of {}; {} may fail", living, voters, spare),
+          {}};
+}
+
+Complaint of_troubles(const NodeReport& node) {
+  if (node.is_foreign) {
+    return complain(Health::wrong, "is of another cluster: people there and here do not see each other",
+                    "back up the side that is not to count, then let its nodes --join with an empty --data");
+  }
+  return node.troubles.empty()
+             ? Complaint()
+             : complain(Health::wrong, fmt::format("says: {}", fmt::join(node.troubles, "; ")),
+                        "its log tells more");
+}
+
+Complaint of_disk(const NodeReport& node) {
+  if (node.is_disk_full || node.free_bytes.value_or(kLittleRoom_bytes) < kLittleRoom_bytes) {
+    return complain(node.is_disk_full ? Health::wrong : Health::warning,
+                    fmt::format("has {:.0f} MiB free", node.free_bytes.value_or(0) / kMiB),
+                    "free space, or give it a larger disk");
+  }
+  if (node.sync_s > kSlowSync_s) {
+    return complain(Health::warning, fmt::format("takes {:.0f} ms for a write", *node.sync_s * 1'000),
+                    "give it a local disk that nothing else keeps busy");
+  }
+  return {};
+}
+
+Complaint of_clock(const NodeReport& node) {
+  const double ahead_s = node.clock_ahead_s.value_or(0);
+  if (std::abs(ahead_s) <= kClockApart_s) {
+    return {};
+  }
+  return complain(
+      Health::warning,
+      fmt::format("is {:.0f} s {} this machine", std::abs(ahead_s), ahead_s > 0 ? "ahead of" : "behind"),
+      "on both: timedatectl set-ntp true");
+}
+
+Complaint of_certificate(const NodeReport& node) {
+  constexpr const char* kRenew = "put a new one into the files of --certificate; no restart is needed";
+  const double left_s = node.certificate_left_s.value_or(kRenewWithin_s);
+  if (left_s < 0) {
+    return complain(Health::wrong, "shows one that has expired", kRenew);
+  }
+  if (!node.unproven_name.empty()) {
+    return complain(Health::warning, "shows one that is not for " + node.unproven_name,
+                    "correct --certificate or --advertise-http, unless a proxy is in front");
+  }
+  if (left_s < kRenewWithin_s) {
+    return complain(Health::warning, fmt::format("shows one that expires in {:.1f} days", left_s / kOneDay_s),
+                    kRenew);
+  }
+  if (node.takes_clear) {
+    return complain(Health::warning, "speaks in clear with other machines",
+                    node.certificate_left_s ? "once all have --tls, take --insecure away"
+                                            : "parley cluster init-tls, then parleyd --tls");
+  }
+  return {};
+}
+
+Finding of_versions(const std::vector<NodeSeen>& nodes) {
+  std::map<std::string, std::vector<std::uint32_t>> by_version;
+  for (const NodeSeen& node : nodes) {
+    if (node.report) {
+      by_version[node.report->version].push_back(node.id);
+    }
+  }
+  std::vector<std::string> lines;
+  for (const auto& [version, ids] : by_version) {
+    lines.push_back(
+        fmt::format("{} on node{} {}", version, ids.size() == 1 ? "" : "s", fmt::join(ids, ", ")));
+  }
+  const bool differ = lines.size() > 1;
+  return {"versions", differ ? Health::warning : Health::ok, fmt::to_string(fmt::join(lines, "; ")),
+          differ ? "upgrade the older ones, one at a time" : ""};
+}
+
+struct Examination {
+  const char* subject;
+  Complaint (*of)(const NodeReport&);
+  const char* if_well;
+};
+
+constexpr Examination kExaminations[] = {
+    {"nodes", of_troubles, "none tells of trouble"},
+    {"disk", of_disk, "room and speed are enough"},
+    {"clock", of_clock, "within 5 s of this machine's"},
+    {"certificates", of_certificate, "none expires within 14 days; nothing leaves a machine in clear"}};
+
+}  // namespace
+
+std::vector<Finding> diagnose(const std::vector<NodeSeen>& nodes, bool is_writable) {
+  std::vector<Finding> findings = {of_majority(nodes, is_writable)};
+  const auto or_well = [&findings](const char* subject, const char* what) {
+    if (findings.back().subject != subject) {
+      findings.push_back({subject, Health::ok, what, {}});
+    }
+  };
+  for (const NodeSeen& node : nodes) {
+    if (!node.closed_ports.empty()) {
+      findings.push_back(
+          {"ports", Health::wrong,
+           fmt::format("node {} does not answer at {}", node.id, fmt::join(node.closed_ports, ", ")),
+           node.report || node.is_heard ? "it runs: look at its addresses, at DNS and at the firewall"
+                                        : fmt::format("start it; if its machine is gone: parley cluster "
+                                                      "replace {}, and a new one with that --id",
+                                                      node.id)});
+    }
+  }
+  or_well("ports", "all answer from here");
+  if (std::ranges::none_of(nodes, [](const NodeSeen& node) { return node.report.has_value(); })) {
+    return findings;
+  }
+  for (const Examination& examination : kExaminations) {
+    for (const NodeSeen& node : nodes) {
+      if (const Complaint found = node.report ? examination.of(*node.report) : Complaint()) {
+        findings.push_back({examination.subject, found->health,
+                            fmt::format("node {} {}", node.id, found->what), found->cure});
+      }
+    }
+    or_well(examination.subject, examination.if_well);
+  }
+  findings.push_back(of_versions(nodes));
+  return findings;
+}
+
+}  // namespace parley::cli

@@ -1,0 +1,47 @@
+// What is wrong with a cluster and what to do, from what was seen of its nodes. Pure. Owned by: nobody. Any
+// thread.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+namespace parley::cli {
+
+// What a node has said of itself. Nothing: its release does not tell.
+struct NodeReport {
+  std::string version;
+  std::vector<std::string> troubles;
+  bool is_writable = true;
+  bool is_foreign = false;  // of another cluster than the node on this machine
+  bool is_disk_full = false;
+  std::optional<double> free_bytes;
+  std::optional<double> sync_s;              // the mean
+  std::optional<double> clock_ahead_s;       // of this machine's, at the least
+  std::optional<double> certificate_left_s;  // nothing: it has none
+  std::string unproven_name;                 // of its page, which its certificate lacks
+  bool takes_clear = false;                  // from other machines
+};
+
+struct NodeSeen {
+  std::uint32_t id = 0;
+  bool is_voter = true;
+  std::vector<std::string> closed_ports;  // "--peer 192.0.2.1:7701"
+  bool is_heard = false;                  // by the node on this machine
+  std::optional<NodeReport> report;       // nothing: it does not answer
+};
+
+enum class Health : std::uint8_t { ok, warning, wrong };
+
+struct Finding {
+  std::string subject;  // majority, ports, nodes, disk, clock, certificates, versions
+  Health health = Health::ok;
+  std::string what;
+  std::string cure;
+};
+
+// At least one for each subject that could be looked at. `is_writable`: as the node on this machine says.
+[[nodiscard]] std::vector<Finding> diagnose(const std::vector<NodeSeen>& nodes, bool is_writable);
+
+}  // namespace parley::cli

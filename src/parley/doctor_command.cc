@@ -1,0 +1,156 @@
+// cluster doctor: looks at all nodes at once, by what they show everybody, and prints the diagnosis.
+#include <fmt/format.h>
+#include <google/protobuf/struct.pb.h>
+#include <google/protobuf/util/json_util.h>
+
+#include <algorithm>
+#include <array>
+#include <future>
+#include <memory>
+
+#include "base/web_address.h"
+#include "client/look.h"
+#include "load/node_cpu.h"
+#include "parley/app.h"
+#include "parley/diagnosis.h"
+#include "parley/local_node.h"
+#include "parley/terminal_text.h"
+#include "tls/line.h"
+
+namespace parley::cli {
+namespace {
+
+double wall_clock_s() {
+  return std::chrono::duration<double>(std::chrono::system_clock::now().time_since_epoch()).count();
+}
+
+// `before`: all of a line up to the value of its one label.
+std::string label_in(const std::string& metrics, std::string_view before) {
+  const auto at = metrics.find(before);
+  const std::string rest = at == std::string::npos ? "" : metrics.substr(at + before.size());
+  return rest.substr(0, rest.find('"'));
+}
+
+std::vector<std::string> reasons_in(const std::string& readiness) {
+  std::vector<std::string> reasons;
+  if (google::protobuf::Struct json; google::protobuf::util::JsonStringToMessage(readiness, &json).ok()) {
+    for (const auto& reason : (*json.mutable_fields())["reasons"].list_value().values()) {
+      reasons.push_back(reason.string_value());
+    }
+  }
+  return reasons;
+}
+
+std::optional<NodeReport> report_of(const base::Address& address, const std::string& cluster_id,
+                                    tls::Line::Time deadline) {
+  const double asked_s = wall_clock_s();
+  const std::string metrics = client::look_at(address, "/metrics", deadline).value_or("");
+  const double answered_s = std::max(asked_s, wall_clock_s());
+  const auto metric = [&metrics](std::string_view name) { return load::find_metric(metrics, name); };
+  NodeReport report{.version = label_in(metrics, "parley_build_info{version=\""),
+                    .troubles = reasons_in(client::look_at(address, "/readyz", deadline).value_or("")),
+                    .is_writable = metric("parley_writable") == 1,
+                    .is_disk_full = metric("parley_disk_full") == 1,
+                    .free_bytes = metric("parley_disk_free_bytes"),
+                    .takes_clear = metric("parley_tls_only") != 1};
+  const std::string its_cluster = label_in(metrics, "parley_cluster_info{id=\"");
+  report.is_foreign = !its_cluster.empty() && !cluster_id.empty() && its_cluster != cluster_id;
+  if (const auto writes = metric("parley_log_writes_total"); writes > 0) {
+    report.sync_s = metric("parley_log_write_seconds_total").value_or(0) / *writes;
+  }
+  if (const auto clock_s = metric("parley_clock_seconds")) {
+    report.clock_ahead_s = *clock_s - std::clamp(*clock_s, asked_s, answered_s);
+  }
+  if (const auto expiry_s = metric("parley_certificate_expiry_timestamp_seconds")) {
+    report.certificate_left_s = *expiry_s - answered_s;
+  }
+  return report.version.empty() ? std::nullopt : std::optional(report);
+}
+
+NodeSeen examine(const v1::Node& node, const std::string& cluster_id, tls::Line::Time deadline) {
+  // A node that has never run has told none.
+  const auto clients = base::parse_address(node.client_addr()).value_or(base::Address());
+  const auto peers = base::parse_address(node.peer_addr()).value_or(base::Address());
+  const auto page = base::parse_web_address(node.http_addr()).value_or(base::WebAddress()).at;
+  const auto answers = [deadline](const base::Address& at) {
+    return at.port != 0 && tls::Line::connect(at, deadline, std::chrono::seconds(1)).has_value();
+  };
+  auto peers_answer = std::async(std::launch::async, answers, peers);
+  auto page_answers = std::async(std::launch::async, answers, page);
+  NodeSeen seen{.id = node.id(),
+                .is_voter = node.suffrage() == v1::SUFFRAGE_VOTER,
+                .is_heard = node.healthy(),
+                .report = clients.port != 0 ? report_of(clients, cluster_id, deadline) : std::nullopt};
+  if (seen.report && seen.report->certificate_left_s) {
+    auto line = tls::Line::connect(clients, deadline);
+    if (line && line->secure(tls::Context::looking(), page.host) && !line->stream().other_is_for(page.host)) {
+      seen.report->unproven_name = page.host;
+    }
+  }
+  if (seen.report && clients.is_loopback() && peers.is_loopback() && page.is_loopback()) {
+    seen.report->takes_clear = false;
+  }
+  for (const auto& [flag, at, is_open] : {std::tuple("--client", clients, seen.report.has_value()),
+                                          {"--peer", peers, peers_answer.get()},
+                                          {"--http", page, page_answers.get()}}) {
+    if (!is_open) {
+      seen.closed_ports.push_back(
+          fmt::format("{} {}", flag, at.port != 0 ? base::to_string(at) : "(not known yet)"));
+    }
+  }
+  return seen;
+}
+
+void print_finding(const Finding& finding, bool as_json) {
+  constexpr std::array kNames = {"ok", "warning", "wrong"};
+  const char* const health = kNames.at(static_cast<std::size_t>(finding.health));
+  if (as_json) {
+    print_line(fmt::format(R"({{"subject":"{}","health":"{}","what":{},"cure":{}}})", finding.subject, health,
+                           json_string(finding.what), json_string(finding.cure)));
+    return;
+  }
+  print_line(fmt::format("{:<9}{:<14}{}", health, finding.subject, terminal_line(finding.what)));
+  if (!finding.cure.empty()) {
+    print_line(fmt::format("{:<23}-> {}", "", finding.cure));
+  }
+}
+
+ExitCode doctor(Session& session, const std::string& data) {
+  auto admin = connect_to_local_node(session, data);
+  if (!admin) {
+    return admin.error();
+  }
+  const auto status = admin->status({.timeout = session.timeout(), .stop = {}});
+  if (!status) {
+    return session.fail(status.error());
+  }
+  const auto deadline = std::chrono::steady_clock::now() + session.timeout() / 2;
+  std::vector<std::future<NodeSeen>> looks;
+  for (const v1::Node& node : status->nodes()) {
+    looks.push_back(std::async(std::launch::async, examine, node, status->cluster_id(), deadline));
+  }
+  std::vector<NodeSeen> nodes;
+  for (auto& look : looks) {
+    nodes.push_back(look.get());
+  }
+  ExitCode code = ExitCode::done;
+  for (const Finding& finding : diagnose(nodes, status->writable())) {
+    print_finding(finding, session.json());
+    code = finding.health == Health::wrong ? ExitCode::refused : code;
+  }
+  return code;
+}
+
+}  // namespace
+
+void add_doctor_command(Command& cluster) {
+  const auto data = std::make_shared<std::string>();
+  Command& command =
+      add_command(cluster, "doctor",
+                  "Looks at majority, ports, disks, clocks, certificates and versions, and says what to do",
+                  "parley cluster doctor --data /var/lib/parley");
+  command.options = {data_option(*data)};
+  command.run = [data](Session& session) { return doctor(session, *data); };
+}
+
+}  // namespace parley::cli

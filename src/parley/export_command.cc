@@ -1,0 +1,172 @@
+// export: all that an account sees, for programs and for people. A page of messages is in memory at a time.
+#include <fmt/format.h>
+#include <sys/stat.h>
+
+#include <cerrno>
+#include <map>
+#include <memory>
+
+#include "base/whole_file.h"
+#include "parley/app.h"
+#include "parley/terminal_text.h"
+#include "parley/values.h"
+
+namespace parley::cli {
+namespace {
+
+constexpr int kExportPage = 500;
+constexpr const char* kJsonFile = "/messages.jsonl";
+constexpr const char* kHtmlFile = "/messages.html";
+constexpr std::string_view kHtmlHead = R"(<!doctype html>
+<html lang="en">
+<meta charset="utf-8">
+<meta name="viewport" content="width=device-width, initial-scale=1">
+<meta http-equiv="Content-Security-Policy" content="default-src 'none'; style-src 'unsafe-inline'">
+<style>
+:root { color-scheme: light dark; font: 16px/1.45 system-ui, sans-serif }
+body { max-width: 46rem; margin: 2rem auto; padding: 0 1rem }
+h2 { margin-top: 2.5rem; border-bottom: 1px solid #8886 }
+time { margin-left: .4em; font-size: .85em; opacity: .7 }
+p { margin: 0 0 .8rem; white-space: pre-wrap; overflow-wrap: anywhere }
+</style>
+)";
+
+using Peers = std::map<std::uint64_t, std::string>;  // by conversation
+
+std::string html_text(std::string_view text) {
+  std::string html;
+  for (const char& c : text) {
+    html += c == '&' ? "&amp;" : c == '<' ? "&lt;" : c == '>' ? "&gt;" : std::string_view(&c, 1);
+  }
+  return html;
+}
+
+class Export {
+ public:
+  Export(Session& session, base::NewFile json, base::NewFile html)
+      : session_(session), json_(std::move(json)), html_(std::move(html)) {}
+
+  // How many messages.
+  [[nodiscard]] base::Result<std::uint64_t> run() {
+    const auto peers = find_peers();
+    auto done = peers ? write_head(*peers) : std::unexpected(peers.error());
+    for (const auto& [conversation, peer] : peers.value_or(Peers())) {
+      done = done ? write_conversation(conversation, peer) : done;
+    }
+    done = done ? of_file(json_.keep()) : done;
+    done = done ? of_file(html_.keep()) : done;
+    return done ? base::Result<std::uint64_t>(messages_) : std::unexpected(done.error());
+  }
+
+ private:
+  static base::Result<void> of_file(const std::expected<void, std::string>& done) {
+    return done ? base::Result<void>() : std::unexpected(usage_error(done.error()));
+  }
+  base::Result<void> write(const std::string& json, const std::string& html) {
+    const auto written = json_.write(json);
+    return of_file(written ? html_.write(html) : written);
+  }
+
+  // Twice through the list: a conversation that gets a message meanwhile moves to a page that was read
+  // already.
+  base::Result<Peers> find_peers() {
+    Peers peers;
+    v1::ListConversationsRequest request;
+    request.set_page_size(kExportPage);
+    for (int passes = 0; passes < 2; passes += request.page_token().empty() ? 1 : 0) {
+      const auto page = session_.client().list_conversations(request, session_.call(progress_));
+      if (!page) {
+        return std::unexpected(page.error());
+      }
+      for (const v1::Conversation& one : page->conversations()) {
+        peers[one.id()] = html_text(one.peer()) + (one.peer_gone() ? " (account deleted)" : "");
+      }
+      request.set_page_token(page->next_page_token());
+    }
+    return peers;
+  }
+
+  base::Result<void> write_head(const Peers& peers) {
+    std::string html = fmt::format("{0}<title>Messages of {1}</title>\n<h1>Messages of {1}</h1>\n<ul>\n",
+                                   kHtmlHead, html_text(session_.profile().account));
+    for (const auto& [conversation, peer] : peers) {
+      html += fmt::format("<li><a href=\"#c{}\">{}</a></li>\n", conversation, peer);
+    }
+    return write({}, html + "</ul>\n");
+  }
+
+  base::Result<void> write_conversation(std::uint64_t conversation, const std::string& peer) {
+    v1::ListMessagesRequest request;
+    request.set_conversation_id(conversation);
+    request.set_page_size(kExportPage);
+    std::string html = fmt::format("<h2 id=\"c{}\">{}</h2>\n", conversation, peer);
+    do {
+      const auto page = session_.client().list_messages(request, session_.call(progress_));
+      if (!page) {
+        return std::unexpected(page.error());
+      }
+      std::string json;
+      for (const v1::Message& message : page->messages()) {
+        json += to_json(message) + '\n';
+        html += fmt::format("<article><b>{}</b> <time>{}</time><p dir=\"auto\">{}</p></article>\n",
+                            html_text(message.sender()), local_time(message.sent_at()),
+                            html_text(message.body()));
+        ++messages_;
+      }
+      if (auto written = write(json, std::exchange(html, {})); !written) {
+        return written;
+      }
+      progress_.set(fmt::format("exporting: {} messages", messages_));
+      request.set_page_token(page->next_page_token());
+    } while (!request.page_token().empty());
+    return {};
+  }
+
+  Session& session_;
+  Progress progress_{"exporting"};
+  base::NewFile json_;
+  base::NewFile html_;
+  std::uint64_t messages_ = 0;
+};
+
+ExitCode export_to(Session& session, const std::string& folder) {
+  if (!session.is_logged_in()) {
+    return ExitCode::refused;
+  }
+  for (const std::string& path : {folder + kJsonFile, folder + kHtmlFile}) {
+    if (::access(path.c_str(), F_OK) == 0) {
+      return session.fail_usage(path + " is there already, and stays as it is; name another folder");
+    }
+  }
+  if (::mkdir(folder.c_str(), S_IRWXU) != 0 && errno != EEXIST) {
+    return session.fail_usage(base::file_trouble("make", folder).error());
+  }
+  auto json = base::NewFile::begin(folder + kJsonFile);
+  auto html = base::NewFile::begin(folder + kHtmlFile);
+  if (!json || !html) {
+    return session.fail_usage(json ? html.error() : json.error());
+  }
+  const auto count = Export(session, *std::move(json), *std::move(html)).run();
+  if (!count) {
+    return session.fail(count.error());
+  }
+  print_line(session.json() ? fmt::format(R"({{"folder":{},"messages":{}}})", json_string(folder), *count)
+                            : terminal_line(fmt::format("exported {} message{} to {} and {}", *count,
+                                                        *count == 1 ? "" : "s", folder + kHtmlFile,
+                                                        folder + kJsonFile)));
+  return ExitCode::done;
+}
+
+}  // namespace
+
+void add_export_command(Command& program) {
+  const auto folder = std::make_shared<std::string>();
+  Command& command =
+      add_command(program, "export", "All your conversations, as a page to read and as JSON lines",
+                  "parley export my-messages");
+  command.arguments = {
+      {.name = "DIR", .about = "Gets messages.html and messages.jsonl", .take = path_into(*folder)}};
+  command.run = [folder](Session& session) { return export_to(session, *folder); };
+}
+
+}  // namespace parley::cli

@@ -1,0 +1,59 @@
+// Keyring: the certificates that a node shows now. Its own is made at the start and each day, and is never on
+// a disk; the organisation's follows its files. Owned by: the program, shared with the doors. refresh(): one
+// thread that may wait for the disk; the rest: any thread.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <mutex>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "tls/authority.h"
+#include "tls/context.h"
+
+namespace parley::tls {
+
+struct KeyringOptions {
+  base::NodeId node;
+  std::string folder;              // of the authority
+  std::vector<std::string> hosts;  // by which clients and browsers call this node
+  std::string page_host;           // the one of browsers
+  std::string chain_file;          // the organisation's; empty: clients are shown the node's own
+  std::string key_file;
+};
+
+class Keyring {
+ public:
+  [[nodiscard]] static Result<std::shared_ptr<Keyring>> open(KeyringOptions options, std::int64_t now_unix_s);
+  Keyring(KeyringOptions options, Authority authority)
+      : options_(std::move(options)), authority_(std::move(authority)) {}
+
+  [[nodiscard]] Context for_peers() const;
+  [[nodiscard]] Context for_clients() const;
+
+  // Why browsers would refuse it; empty: they would not.
+  [[nodiscard]] std::string objection(const Context& shown, std::int64_t now_unix_s) const;
+
+  // True: the organisation's files hold another certificate, which is shown from now on. After an error the
+  // one before is still shown.
+  [[nodiscard]] Result<bool> refresh(std::int64_t now_unix_s);
+
+  // What a new machine is told for the secret of its code.
+  [[nodiscard]] Result<std::string> redeem(std::string_view secret, std::int64_t now_unix_s) const;
+
+ private:
+  [[nodiscard]] Result<void> renew(std::int64_t now_unix_s);
+
+  const KeyringOptions options_;
+  const Authority authority_;
+  std::optional<std::int64_t> renewed_unix_s_;
+  std::optional<Credential> from_files_;
+  mutable std::mutex mutex_;
+  std::optional<Context> for_peers_;  // both guarded by mutex_, and there once it is open
+  std::optional<Context> for_clients_;
+};
+
+}  // namespace parley::tls

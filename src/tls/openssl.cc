@@ -1,0 +1,157 @@
+#include "tls/openssl.h"
+
+#include <arpa/inet.h>
+#include <openssl/err.h>
+#include <openssl/pem.h>
+#include <openssl/rand.h>
+
+#include <algorithm>
+#include <array>
+#include <charconv>
+#include <ctime>
+
+#include "base/ensure.h"
+#include "base/text_list.h"
+
+namespace parley::tls {
+namespace {
+
+using Bio = Owned<BIO, BIO_free>;
+
+// OpenSSL takes no line that is indented or empty, as those are that were pasted from a mail.
+Bio reading(std::string_view pem) {
+  std::string lines;
+  while (!pem.empty()) {
+    const std::string_view line = pem.substr(0, pem.find('\n'));
+    pem.remove_prefix(std::min(line.size() + 1, pem.size()));
+    if (const auto content = base::trimmed(line); !content.empty()) {
+      lines.append(content).push_back('\n');
+    }
+  }
+  Bio bio(BIO_new(BIO_s_mem()));
+  must(bio != nullptr);
+  BIO_set_mem_eof_return(bio.get(), 0);
+  BIO_write(bio.get(), lines.data(), static_cast<int>(lines.size()));
+  return bio;
+}
+
+std::string take_written(BIO& bio) {
+  std::string text(BIO_ctrl_pending(&bio), '\0');
+  must(BIO_read(&bio, text.data(), static_cast<int>(text.size())) > 0);
+  return text;
+}
+
+// Without it OpenSSL asks at the terminal.
+int no_passphrase(char* /*into*/, int /*size*/, int /*writes*/, void* /*own*/) { return -1; }
+
+}  // namespace
+
+std::string last_error() {
+  const char* const reason = ERR_reason_error_string(ERR_peek_error());
+  ERR_clear_error();
+  return reason != nullptr ? reason : "no reason is given";
+}
+
+void must(bool is_done) { base::ensure(is_done, "OpenSSL has memory and random numbers"); }
+
+Result<std::vector<Certificate>> read_certificates(std::string_view pem) {
+  const Bio bio = reading(pem);
+  std::vector<Certificate> all;
+  ERR_clear_error();
+  while (Certificate one{PEM_read_bio_X509(bio.get(), nullptr, no_passphrase, nullptr)}) {
+    all.push_back(std::move(one));
+  }
+  const bool is_at_end = ERR_GET_REASON(ERR_peek_last_error()) == PEM_R_NO_START_LINE;
+  ERR_clear_error();
+  if (!is_at_end) {
+    return std::unexpected("a certificate is damaged or cut short");
+  }
+  if (all.empty()) {
+    return std::unexpected("there is no certificate in PEM, which begins with -----BEGIN CERTIFICATE-----");
+  }
+  return all;
+}
+
+Result<ReadCredential> read_credential(const Credential& credential) {
+  auto chain = read_certificates(credential.chain_pem);
+  if (!chain) {
+    return std::unexpected(std::move(chain).error());
+  }
+  Key key(PEM_read_bio_PrivateKey(reading(credential.key_pem).get(), nullptr, no_passphrase, nullptr));
+  const auto own = std::ranges::find_if(*chain, [&key](const Certificate& one) {
+    return key && X509_check_private_key(one.get(), key.get()) == 1;
+  });
+  ERR_clear_error();
+  if (!key) {
+    return std::unexpected(
+        credential.key_pem.contains("ENCRYPTED")
+            ? "the key has a passphrase; `openssl pkey` takes it off"
+            : "there is no whole key in PEM, which begins with -----BEGIN PRIVATE KEY-----");
+  }
+  if (own == chain->end()) {
+    return std::unexpected("the key is not that of the certificate");
+  }
+  std::rotate(chain->begin(), own, own + 1);
+  return ReadCredential{*std::move(chain), std::move(key)};
+}
+
+std::string to_pem(const X509& certificate) {
+  const Bio bio(BIO_new(BIO_s_mem()));
+  must(bio && PEM_write_bio_X509(bio.get(), &certificate) == 1);
+  return take_written(*bio);
+}
+
+Credential to_pem(const X509& certificate, const EVP_PKEY& key) {
+  const Bio bio(BIO_new(BIO_s_mem()));
+  must(bio && PEM_write_bio_PrivateKey(bio.get(), &key, nullptr, nullptr, 0, nullptr, nullptr) == 1);
+  return {to_pem(certificate), take_written(*bio)};
+}
+
+CertificateFacts facts_of(const X509& certificate) {
+  CertificateFacts facts;
+  if (std::tm end{}; ASN1_TIME_to_tm(X509_get0_notAfter(&certificate), &end) == 1) {
+    facts.expires_unix_s = ::timegm(&end);
+  }
+  std::array<char, 32> text{};
+  const int size = X509_NAME_get_text_by_NID(X509_get_subject_name(&certificate), NID_commonName, text.data(),
+                                             text.size());
+  const std::string_view name(text.data(), static_cast<std::size_t>(std::max(size, 0)));
+  std::uint32_t id = 0;
+  if (name.starts_with(kNodeName) &&
+      std::from_chars(name.begin() + kNodeName.size(), name.end(), id).ptr == name.end()) {
+    facts.node = base::NodeId(id);
+  }
+  return facts;
+}
+
+bool is_for(X509& certificate, const std::string& host) {
+  return (is_ip_address(host) ? X509_check_ip_asc(&certificate, host.c_str(), 0)
+                              : X509_check_host(&certificate, host.data(), host.size(),
+                                                X509_CHECK_FLAG_NEVER_CHECK_SUBJECT, nullptr)) == 1;
+}
+
+std::string fingerprint_of(const X509& certificate) {
+  std::array<unsigned char, SHA256_DIGEST_LENGTH> digest{};
+  must(X509_digest(&certificate, EVP_sha256(), digest.data(), nullptr) == 1);
+  return std::string(view_of(digest.data(), digest.size()));
+}
+
+std::string sha256(std::string_view bytes) {
+  std::array<unsigned char, SHA256_DIGEST_LENGTH> digest{};
+  must(SHA256(raw(bytes), bytes.size(), digest.data()) != nullptr);
+  return std::string(view_of(digest.data(), digest.size()));
+}
+
+std::string random_bytes(std::size_t size_bytes) {
+  std::string bytes(size_bytes, '\0');
+  must(RAND_bytes(reinterpret_cast<unsigned char*>(bytes.data()), static_cast<int>(size_bytes)) == 1);
+  return bytes;
+}
+
+bool is_ip_address(const std::string& host) {
+  in6_addr address{};
+  return ::inet_pton(AF_INET, host.c_str(), &address) == 1 ||
+         ::inet_pton(AF_INET6, host.c_str(), &address) == 1;
+}
+
+}  // namespace parley::tls

@@ -1,0 +1,57 @@
+// Private to tls: OpenSSL's objects with owners, and to and from PEM. Any thread.
+#pragma once
+
+#include <openssl/ssl.h>
+#include <openssl/x509v3.h>
+
+#include <memory>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "tls/types.h"
+
+namespace parley::tls {
+
+template <auto Free>
+struct Freeing {
+  void operator()(auto* object) const { Free(object); }
+};
+template <class T, auto Free>
+using Owned = std::unique_ptr<T, Freeing<Free>>;
+using Certificate = Owned<X509, X509_free>;
+using Key = Owned<EVP_PKEY, EVP_PKEY_free>;
+
+// The common name of a node's certificate begins so, and ends with its id.
+inline constexpr std::string_view kNodeName = "node ";
+
+// Why the last call of this thread failed. It is forgotten then.
+[[nodiscard]] std::string last_error();
+// Of a call that fails only without memory.
+void must(bool is_done);
+
+// At least one.
+[[nodiscard]] Result<std::vector<Certificate>> read_certificates(std::string_view pem);
+struct ReadCredential {
+  std::vector<Certificate> chain;  // that of the key first
+  Key key;
+};
+[[nodiscard]] Result<ReadCredential> read_credential(const Credential& credential);
+[[nodiscard]] std::string to_pem(const X509& certificate);
+[[nodiscard]] Credential to_pem(const X509& certificate, const EVP_PKEY& key);
+
+[[nodiscard]] CertificateFacts facts_of(const X509& certificate);
+[[nodiscard]] bool is_for(X509& certificate, const std::string& host);
+[[nodiscard]] std::string fingerprint_of(const X509& certificate);
+[[nodiscard]] std::string sha256(std::string_view bytes);
+[[nodiscard]] std::string random_bytes(std::size_t size_bytes);
+[[nodiscard]] bool is_ip_address(const std::string& host);
+
+[[nodiscard]] inline const unsigned char* raw(std::string_view bytes) {
+  return reinterpret_cast<const unsigned char*>(bytes.data());
+}
+[[nodiscard]] inline std::string_view view_of(const unsigned char* bytes, auto size_bytes) {
+  return {reinterpret_cast<const char*>(bytes), static_cast<std::size_t>(size_bytes)};
+}
+
+}  // namespace parley::tls

@@ -1,0 +1,60 @@
+#!/usr/bin/env python3
+"""fuzz.py SECONDS [PARSER…]: each parser for so long. What was learnt, and what failed, stays in build/fuzz/PARSER."""
+import os
+import re
+import subprocess
+import sys
+import tarfile
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
+
+ROOT = Path(__file__).resolve().parents[2]
+BUILD = ROOT / "build/fuzz"
+SEND = b"/parley.v1.MessageService/SendMessage"
+JSON = b'{"recipient":"ann","body":"\\u00e4","recipientId":"1"}'
+
+
+def first_inputs() -> dict[str, list[bytes]]:
+    backup = (ROOT / "tests/released/format-1.backup").read_bytes()
+    with tarfile.open(ROOT / "tests/released/c8a657c.tar.xz") as released:
+        segment = released.extractfile("1/n1/log/00000000000000000001.log")
+        assert segment
+        log = segment.read(4_096)
+    head = b"POST " + SEND + b" HTTP/1.1\r\nHost: a.example:80\r\nOrigin: https://[::1]:1\r\nContent-Type: application/json\r\n"
+    return {
+        "http": [head + b"Connect-Timeout-Ms: 5\r\nContent-Length: 2\r\n\r\n{}", head + b"Transfer-Encoding: chunked\r\n\r\n2\r\n{}\r\n0\r\n\r\n"],
+        "connect": [SEND + b"\napplication/json\n" + JSON, SEND + b's\napplication/json\n{"messages":[' + JSON + b"]}",
+                    SEND + b"\napplication/grpc\n\0\0\0\0\3\n\1a", b"/parley.v1.MessageService/Watch\napplication/connect+json\n\0\0\0\0\2{}"],
+        "peer_frame": [b"\n\x0f\n\x0d\x12\x0b\x08\x02\x1112345678", b"\n\x1e\x12\x1c\n\x0b\x08\x01\x1112345678\x12\x0b\x08\x02\x1112345678\x18\x01"],
+        "log": [log],
+        "command": [log[at:at + 2 + log[at + 1]] for at in range(len(log) - 1) if log[at] & 7 == 2],
+        "snapshot": [subprocess.run(["zstd", "-d"], input=backup, capture_output=True, check=True).stdout],
+        "backup": [backup],
+        "config": [b"insecure = true\n" + line for line in re.findall(rb"^#(\w.*)", (ROOT / "packaging/parleyd.toml").read_bytes(), re.MULTILINE)],
+        "page_token": [b"A" * 32],
+        "glob": [b"a*[!b-d]?\nannex"]}
+
+
+def fuzz(parser: str, inputs: list[bytes], seconds: int) -> bool:
+    folder = BUILD / parser
+    (folder / "corpus").mkdir(parents=True, exist_ok=True)
+    for number, content in enumerate(inputs):
+        (folder / f"corpus/first-{number}").write_bytes(content)
+    done = subprocess.run([BUILD / "tests/fuzz/parsers_fuzz", f"-max_total_time={seconds}", "-timeout=20", "corpus"], cwd=folder,
+                          env=os.environ | {"PARLEY_PARSER": parser}, capture_output=True, text=True, errors="replace")
+    end = re.search(r"#(\d+)\s+DONE\s+cov: (\d+)", done.stderr) if done.returncode == 0 else None
+    print(f"{parser}: clean after {int(end[1]):,} inputs, {end[2]} edges" if end else f"{parser}: FAILED\n{done.stderr[-5_000:]}", flush=True)
+    return end is not None
+
+
+def main() -> int:
+    inputs = first_inputs()
+    if len(sys.argv) < 2 or not sys.argv[1].isdigit() or not set(sys.argv[2:]) <= set(inputs):
+        sys.exit(f"{__doc__}\nParsers: {' '.join(inputs)}")
+    with ThreadPoolExecutor(os.cpu_count()) as pool:
+        are_clean = list(pool.map(lambda parser: fuzz(parser, inputs[parser], int(sys.argv[1])), sys.argv[2:] or inputs))
+    return 0 if all(are_clean) else 1
+
+
+if __name__ == "__main__":
+    sys.exit(main())

@@ -1,0 +1,154 @@
+// The parsers of foreign bytes under libFuzzer; PARLEY_PARSER names one. None may crash, hang or leak, and
+// what is encoded again has to be decoded again.
+#include <google/protobuf/stubs/logging.h>
+
+#include <algorithm>
+#include <cstdlib>
+#include <fstream>
+#include <map>
+#include <tuple>
+
+#include "backup/format.h"
+#include "base/ensure.h"
+#include "chat/command.h"
+#include "chat/glob.h"
+#include "chat/page_token.h"
+#include "chat/state_inspection.h"
+#include "gateway/dialect.h"
+#include "gateway/origins.h"
+#include "gateway/request_reader.h"
+#include "node/peer_codec.h"
+#include "parleyd/options.h"
+#include "wal/record.h"
+
+namespace parley {
+namespace {
+
+std::string as_file(std::string_view bytes) {
+  std::ofstream("input", std::ios::binary) << bytes;
+  return "input";
+}
+
+// Takes it off the front.
+std::string first_line(std::string_view& bytes) {
+  std::string line(bytes.substr(0, bytes.find('\n')));
+  bytes.remove_prefix(std::min(bytes.size(), line.size() + 1));
+  return line;
+}
+
+void read_call(const gateway::Request& request) {
+  const gateway::Callee* const callee = gateway::find_callee(request.path);
+  if (const auto dialect = callee != nullptr ? gateway::Dialect::of(request, callee->kind) : std::nullopt) {
+    std::ignore = dialect->check_headers(request, callee->kind);
+    std::ignore = gateway::announced_bytes(request);
+    if (const auto message = dialect->read(*callee, request.body); !message) {
+      std::ignore = dialect->stream_end(message.error());
+    }
+  }
+}
+
+void http(std::string_view bytes) {
+  gateway::RequestReader reader({.max_header_bytes = 1'024, .max_body_bytes = 1'024});
+  gateway::RequestReader::Progress progress;
+  do {
+    progress = reader.feed(bytes);
+    bytes.remove_prefix(progress.consumed_bytes);
+  } while (!progress.refusal && !progress.is_done && progress.consumed_bytes > 0 && !bytes.empty());
+  if (!progress.is_done || progress.refusal) {
+    return;
+  }
+  if (const auto request = reader.take()) {
+    std::ignore = gateway::Origins({}).judge(*request);
+    read_call(*request);
+  }
+}
+
+// Path, type and body, with a line break between them.
+void connect(std::string_view bytes) {
+  read_call({.verb = gateway::Verb::post,
+             .path = first_line(bytes),
+             .headers = {{"content-type", first_line(bytes)}},
+             .body = std::string(bytes),
+             .version = gateway::HttpVersion::http_2});
+}
+
+void peer_frame(std::string_view bytes) {
+  if (const auto messages = node::decode_frame(bytes)) {
+    base::ensure(node::decode_frame(node::encode_frame(*messages)) == messages, "a frame comes back");
+  }
+}
+
+// Also the bodies by themselves: no mutation gets past a checksum.
+void log_record(std::string_view bytes) {
+  if (const auto header = wal::decode_segment_header(bytes.substr(0, wal::kSegmentHeaderBytes))) {
+    for (std::uint64_t at = wal::kSegmentHeaderBytes;
+         const auto batch = wal::read_batch(bytes, at, header->salt, {});) {
+      at = batch->end_bytes;
+    }
+    std::ignore = wal::has_record_from_batch(bytes, wal::kSegmentHeaderBytes, header->salt, UINT64_MAX);
+  }
+  std::ignore = wal::decode_segment_start(bytes);
+  std::ignore = wal::decode_hard_state(bytes);
+  std::ignore = wal::decode_compaction(bytes);
+  std::ignore = wal::decode_peers_stored(bytes);
+  for (std::uint8_t kind = 0; kind < 6; ++kind) {
+    std::ignore = wal::decode_entry({.type = wal::RecordType::entry, .entry_kind = kind, .body = bytes});
+  }
+}
+
+void command(std::string_view bytes) {
+  if (const auto decoded = chat::decode_command(bytes)) {
+    base::ensure(chat::decode_command(chat::encode(*decoded)) == decoded, "a command comes back");
+  }
+}
+
+void snapshot(std::string_view bytes) { std::ignore = chat::inspect_state({.path = as_file(bytes)}); }
+
+void backup_file(std::string_view bytes) {
+  backup::Unpacker unpacker(
+      [](std::string_view state, std::uint64_t offset_bytes, const backup::Contents& contents) {
+        base::ensure(offset_bytes + state.size() <= contents.state_bytes, "no more comes than was said");
+        std::ignore = backup::describe(contents);
+        return backup::Done();
+      });
+  if (unpacker.take(bytes)) {
+    std::ignore = unpacker.finish();
+  }
+}
+
+void config(std::string_view bytes) { std::ignore = parleyd::parse_options({"--config", as_file(bytes)}); }
+
+void page_token(std::string_view bytes) {
+  base::ensure(!chat::open_page_token({.query = "another"}, bytes), "no token is made up");
+  const std::string_view cursor = bytes.substr(0, 32);
+  base::ensure(chat::open_page_token({}, chat::make_page_token({}, cursor)) == cursor, "a cursor comes back");
+}
+
+// The pattern, and a name in the next line.
+void glob(std::string_view bytes) {
+  if (const auto pattern = chat::Glob::parse(first_line(bytes)); pattern && pattern->matches(bytes)) {
+    base::ensure(bytes.starts_with(pattern->prefix()), "every match has the prefix");
+  }
+}
+
+auto chosen_parser() {
+  google::protobuf::SetLogHandler(nullptr);
+  const std::map<std::string_view, void (*)(std::string_view)> parsers = {
+      {"http", http},          {"connect", connect}, {"peer_frame", peer_frame},
+      {"log", log_record},     {"command", command}, {"snapshot", snapshot},
+      {"backup", backup_file}, {"config", config},   {"page_token", page_token},
+      {"glob", glob}};
+  const char* const name = std::getenv("PARLEY_PARSER");
+  base::ensure(name != nullptr && parsers.contains(name), "PARLEY_PARSER names a parser");
+  return parsers.at(name);
+}
+
+}  // namespace
+}  // namespace parley
+
+// NOLINTNEXTLINE(readability-identifier-naming): libFuzzer's name
+extern "C" int LLVMFuzzerTestOneInput(const char* bytes, std::size_t size_bytes) {
+  static const auto parser = parley::chosen_parser();
+  parser({bytes, size_bytes});
+  return 0;
+}

@@ -1,0 +1,14 @@
+# What an operator does, with the programs of this build.
+set(suites backup_suite monitoring_suite tls_suite)
+if(TARGET parley_installed)
+  list(APPEND suites package_suite)
+endif()
+foreach(suite IN LISTS suites)
+  add_custom_target(${suite})
+  add_dependencies(${suite} parley parleyd)
+  parley_register_test(${suite} COMMAND /usr/bin/python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/${suite}.py
+    LABELS process TIMEOUT 300)
+endforeach()
+if(TARGET parley_installed)
+  add_dependencies(package_suite parley_installed)
+endif()

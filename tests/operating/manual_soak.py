@@ -1,0 +1,127 @@
+#!/usr/bin/env python3
+"""docs/operating.md to the letter: each of its blocks of shell runs as it stands, on the machines that its comment names."""
+import json
+import re
+import shutil
+import unittest
+
+from ground import PASSWORD, ROOT, Ground, talking
+from machines import Machine, Namespace, prepare
+
+PAGE = (ROOT / "docs/operating.md").read_text()
+STEPS = dict(re.findall(r"^```sh\n# (.*?)\n(.*?)^```", PAGE, re.MULTILINE | re.DOTALL))
+RECORDS = re.findall(r"^chat\.example\.org\. \d+ IN A (\S+)", PAGE, re.MULTILINE)
+DOCTOR = "parley cluster doctor --data /var/lib/parley"
+LAPTOP, PROXY = 50, 60
+
+
+class Manual(Ground):
+    def step(self, comment: str, *machines: Machine, **variables: str) -> str:
+        print(f"{[machine.number for machine in machines]}: {comment}", flush=True)
+        self.taken.add(comment)
+        return "".join(machine.sh(STEPS[comment], **variables) for machine in machines)
+
+    def boot(self, number: int) -> Machine:
+        machine = self.enterContext(Machine(number))
+        machine.boot(self.switch, self.folder / str(number))
+        self.name_leads(machine, *RECORDS)
+        return machine
+
+    def name_leads(self, machine: Machine, *addresses: str) -> None:
+        (machine.root / "etc/hosts").write_text("127.0.0.1 localhost\n" + "".join(f"{each} chat.example.org\n" for each in addresses))
+
+    def add(self, number: int) -> None:
+        node = self.nodes[number] = self.boot(number)
+        self.step("on every machine", node)
+        if number == 1:
+            self.step("on the first machine", node)
+        else:
+            code = self.step("on the first machine, for each other one", self.nodes[1])
+            self.step("on the other one, with that code in CODE", node, CODE=code.strip())
+
+    def expect_all_vote(self) -> None:
+        self.nodes[1].until(f"{DOCTOR} && {DOCTOR} | grep 'at work: {len(self.nodes)} of {len(self.nodes)}'")
+
+    def inbox(self) -> list[str]:
+        return [json.loads(line)["body"] for line in self.laptop.sh("parley --json --timeout 60 inbox").splitlines()]
+
+    def test_the_life_of_a_cluster(self) -> None:
+        self.taken: set[str] = set()
+        self.nodes: dict[int, Machine] = {}
+        prepare(self.pack(), ["caddy", "curl", "keepalived", "nginx"])
+        self.switch = self.enterContext(Namespace("switch"))
+        self.switch.ip("link add switch up type bridge")
+        for number in range(1, 6):
+            self.add(number)
+        self.expect_all_vote()
+        print(self.nodes[2].sh(f"{DOCTOR}; systemctl status parleyd; systemd-analyze security parleyd | tail -n 1"))
+        self.laptop = self.boot(LAPTOP)
+        shutil.copytree(self.nodes[1].root / "etc/parley/tls", self.folder / "tls")
+        shutil.copy(self.folder / "tls/authority.crt", self.laptop.root / "root")
+        registering, = re.findall("^parley --servers.*", PAGE, re.MULTILINE)
+        self.laptop.sh(f"apt-get install -y ./parley_*.deb curl; echo {PASSWORD} | {registering} --password-stdin")
+        with talking(lambda body: self.laptop.sh(f"parley --timeout 60 send alice {body}; sleep 0.5")) as said:
+            self.upgrade()
+            self.nodes.pop(3).close()
+            self.nodes[1].until("journalctl -u parleyd -n 3 | grep 'connection to node 3 lost'")
+            self.step("on any machine, when the third is gone", self.nodes[2])
+            self.add(3)
+            self.add(6)
+            self.expect_all_vote()
+        self.assertEqual(self.inbox(), said)
+        self.back_up_and_restore()
+        self.assertEqual(self.inbox(), said)
+        print(f"{len(said)} messages, each once and in order")
+        self.nodes[1].sh("parley cluster remove 6 --data /var/lib/parley")
+        self.assertIn("/var/lib/parley is kept", self.nodes.pop(6).sh("apt-get purge -y parley"))
+        self.try_the_ways_to_one_address()
+        self.assertEqual(self.taken, set(STEPS))
+
+    def upgrade(self) -> None:
+        newer = self.pack("-D", "CPACK_DEBIAN_PACKAGE_RELEASE=1")
+        for node in self.nodes.values():
+            before = node.sh("rm parley_*.deb; systemctl show -P MainPID parleyd")
+            shutil.copy(newer, node.root / "root")
+            self.step("on one machine after the other, with the new package", node)
+            self.assertNotEqual(node.sh("systemctl show -P MainPID parleyd"), before)
+
+    def back_up_and_restore(self) -> None:
+        self.step("on any machine, while people chat", self.nodes[4])
+        self.laptop.sh("parley send alice after the backup")
+        shutil.copy(self.nodes[4].root / "var/backups/parley.backup", self.nodes[1].root / "var/backups")
+        self.step("on every machine, before a restore", *self.nodes.values())
+        self.step("on the first machine, with the backup", self.nodes[1])
+        self.step("on every machine, after a restore; all but the first have `join`, and none has `cluster`", *self.nodes.values())
+        self.expect_all_vote()
+
+    def expect_way_around(self, *signals: str) -> None:
+        """The node that has answered last is stopped so; then ten calls in a row are answered."""
+        ask = ("curl -fsS --max-time 3 --cacert authority.crt -H 'Origin: https://chat.example.org' --json {} --oauth2-bearer "
+               "$(grep ^token .config/parley/default.toml | cut -d\\' -f2) https://chat.example.org/parley.v1.ClusterService/GetStatus")
+        for signal in signals:
+            node = self.nodes[json.loads(self.laptop.until(ask))["nodeId"]]
+            node.sh(f"systemctl kill -s {signal} parleyd")
+            self.laptop.until(" && ".join([ask] * 10))
+            node.sh("systemctl restart parleyd")
+            self.expect_all_vote()
+
+    def try_the_ways_to_one_address(self) -> None:
+        self.expect_way_around("TERM")
+        proxy = self.boot(PROXY)
+        (proxy.root / "etc/ssl").mkdir(exist_ok=True)
+        for file in (*self.certify("chat", "tls", "chat", hosts="DNS:chat.example.org"), self.folder / "tls/authority.crt"):
+            shutil.copy(file, proxy.root / "etc/ssl")
+        self.name_leads(self.laptop, f"192.0.2.{PROXY}")
+        self.step("on the proxy, for Caddy", proxy)
+        self.expect_way_around("TERM", "STOP")
+        self.assertTrue(self.inbox())
+        proxy.sh("systemctl stop caddy")
+        self.step("on the proxy, for nginx, which passes on the page but not gRPC", proxy)
+        self.expect_way_around("TERM", "STOP")
+        self.name_leads(self.laptop, "192.0.2.100")
+        self.step("on every machine, where the name leads to the floating address 192.0.2.100", *self.nodes.values())
+        self.expect_way_around("TERM", "STOP")
+
+
+if __name__ == "__main__":
+    unittest.main()

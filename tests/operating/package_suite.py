@@ -1,0 +1,73 @@
+#!/usr/bin/env python3
+"""What is installed: the package's files, settings, man pages and completions, and what systemd is told."""
+import gzip
+import os
+import re
+import socket
+import unittest
+from unittest import mock
+
+from ground import BUILD, PATIENCE_S, ROOT, Ground, register
+
+# Stand in for zsh's completion system, which needs a terminal.
+ZSH = '_describe() { print -l -- ${offers%%:*} | grep -e "^$PREFIX" }; _files() {}; f() { source $1 }; '
+
+
+class Package(Ground):
+    def test_the_package_holds_a_node_that_tells_systemd_of_itself(self) -> None:
+        package = self.pack()
+        self.assertRegex(self.command("dpkg-deb", "--field", package, "Depends"), "adduser.*libssl3")
+        self.command("dpkg-deb", "--raw-extract", package, "root")
+        for file in ("DEBIAN/conffiles", "DEBIAN/postinst", "etc/parley/parleyd.toml", "lib/systemd/system/parleyd.service",
+                     "usr/share/man/man8/parleyd.8.gz", "usr/share/parley/alerts.yml", "usr/share/doc/parley/copyright"):
+            self.assertTrue((self.folder / "root" / file).is_file(), file)
+        manager = self.enterContext(socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM))
+        manager.bind(str(self.folder / "notify"))
+        manager.settimeout(PATIENCE_S)
+        cluster = self.cluster(1)
+        cluster.build = self.folder / "root/usr/bin"
+        cluster.log_file(1).touch()
+        log = cluster.log_file(1).stat()
+        with mock.patch.dict(os.environ, NOTIFY_SOCKET=manager.getsockname(), JOURNAL_STREAM=f"{log.st_dev}:{log.st_ino}"):
+            cluster.launch(1)
+        self.assertIn(b"READY=1", manager.recv(4_096))
+        self.assertIn(b"<title>Parley", cluster.request(1, "GET", "/")[2])
+        self.assertIn(b"WATCHDOG=1", manager.recv(4_096))
+        manager.close()
+        register(cluster)
+        cluster.stop()
+        self.assertIn("\n<6>stopped\n", cluster.log_file(1).read_text())
+
+    def test_the_settings_name_every_key_with_its_default(self) -> None:
+        def check(text: str, code: int = 0) -> str:
+            (self.folder / "settings").write_text(text)
+            return self.command(BUILD / "parleyd", "check-config", "--config", "settings", code=code)
+
+        shipped = (ROOT / "packaging/parleyd.toml").read_text()
+        known = check("zzzzzzzzzz = 1", 2).split("there are ")[1].splitlines()[0].split(", ")
+        self.assertCountEqual(re.findall(r"^#?([a-z-]+) = ", shipped, re.MULTILINE), known)
+        defaults = [re.sub(r"^#(?=\w)", "", part, flags=re.MULTILINE) for part in shipped.split("\n\n") if "Default:" not in part]
+        self.assertEqual(check("\n".join(defaults)), check(shipped))
+        self.assertIn("parley cluster init-tls", check(shipped + 'tls = "none"', 1))
+
+    def test_a_prefix_has_man_pages_and_completions(self) -> None:
+        self.command("cmake", "--install", BUILD, "--prefix", self.folder)
+        for words, page in ((["parleyd"], "man8/parleyd.8"), (["parley"], "man1/parley.1"), (["parley", "bench", "watch"], "man1/parley.1")):
+            text = gzip.decompress((self.folder / f"share/man/{page}.gz").read_bytes()).decode().replace("\\-", "-")
+            for flag in re.findall(r"^  (--\S+)", self.command(f"bin/{words[0]}", *words[1:], "--help"), re.MULTILINE):
+                self.assertIn("\\fB\\&" + flag, text)
+        for line, offered in {"parley clu": ["cluster"], "parley --profile bench cluster re": ["remove", "replace"],
+                              "parley cluster backup --veri": ["--verify"], "parley inbox --js": ["--json"],
+                              "parleyd --rest": ["--restore"], "parleyd check": ["check-config"]}.items():
+            program, *_, last = words = line.split()
+            scripts = {
+                "bash": f"source share/bash-completion/completions/{program}; COMP_WORDS=({line}) COMP_CWORD={len(words) - 1}; "
+                        f"_{program} {program} {last}; printf '%s\\n' ${{COMPREPLY[@]}}",
+                "zsh": f"{ZSH} words=({line}) CURRENT={len(words)} PREFIX={last}; f share/zsh/vendor-completions/_{program}",
+                "fish": f"source share/fish/vendor_completions.d/{program}.fish; complete -C '{line}' | cut -f1"}
+            for shell, script in scripts.items():
+                self.assertEqual(self.command(shell, "-c", script).split(), offered, f"{shell}: {line}")
+
+
+if __name__ == "__main__":
+    unittest.main()

@@ -1,0 +1,210 @@
+#!/usr/bin/env python3
+"""TLS on real nodes: who is served, who is refused, codes, an organisation's certificate, and the way there from clear."""
+import contextlib
+import json
+import os
+import shutil
+import socket
+import ssl
+import struct
+import unittest
+from pathlib import Path
+
+from ground import (BUILD, PATIENCE_S, Cluster, Ground, begin, end, free_port, inbox, logged, register, send, talking,
+                    wait_until)
+
+GREETING = b"PARLEY NODE 1\r\n"
+
+
+def hello(node: int) -> bytes:
+    """Of a node without data (peer.proto)."""
+    def field(number: int, content: bytes) -> bytes:
+        return bytes([number << 3 | 2, len(content)]) + content
+    frame = field(1, field(1, field(2, bytes([0x08, node, 0x11]) + b"12345678") + field(3, b"127.0.0.1:%d" % free_port())))
+    return GREETING + struct.pack("<IB", len(frame), 0) + frame
+
+
+def exchange(port: int, said: bytes, tls: ssl.SSLContext | None) -> bytes:
+    """All that is heard until the connection ends."""
+    heard = b""
+    with socket.create_connection(("127.0.0.1", port), PATIENCE_S) as plain, contextlib.suppress(ssl.SSLError, ConnectionError):
+        with tls.wrap_socket(plain, server_hostname="127.0.0.1") if tls else plain as line:
+            line.sendall(said)
+            while more := line.recv(65_536):
+                heard += more
+    return heard
+
+
+class Tls(Ground):
+    def showing(self, files: tuple[Path, Path] | None, protocol: str = "") -> ssl.SSLContext:
+        context = ssl.create_default_context(cafile=self.folder / "tls/authority.crt")
+        if files:
+            context.load_cert_chain(*files)
+        if protocol:
+            context.set_alpn_protocols([protocol])
+        return context
+
+    def fetch_authority(self, cluster: Cluster, node: int) -> Path:
+        code = self.parley("cluster", "code", "tls")
+        self.parley("cluster", "join-tls", f"tls{node}", f"127.0.0.1:{cluster.peer[1]}", code)
+        return self.folder / f"tls{node}"
+
+    def test_every_protocol_is_served_through_a_failover(self) -> None:
+        cluster = self.cluster(3, tls=True)
+        cluster.start()
+        token = register(cluster)
+        bodies = [os.urandom(8_000).hex() for _ in range(120)]
+        send(cluster, token, bodies[:60], node=2)
+        servers = ("--servers", ",".join(f"localhost:{port}" for port in cluster.client.values()))
+        self.assertIn("speaks TLS: add --tls", self.parley(*servers, "login", "ann", code=3))
+        self.assertIn("with --authority", self.parley(*servers, "--tls", "login", "ann", code=3))
+        self.parley(*servers, "--authority", "tls/authority.crt", "login", "ann")
+        for options, version in ((["--tlsv1.3"], "2"), (["--tls-max", "1.2"], "2"), (["--http1.1"], "1.1")):
+            self.assertEqual(f"200 {version}", self.command(
+                "curl", "-sS", "--noproxy", "*", "--cacert", "tls/authority.crt", *options, "-o", "page",
+                "-w", "%{http_code} %{http_version}", f"https://localhost:{cluster.http[1]}/"))
+        bench = json.loads(self.parley("--json", "--timeout", 60, "bench", "watch", "--seconds", 1, "--watchers", 8, "--warmup", 0))
+        self.assertGreater(bench["acknowledged_per_s"], 0)
+        leader = wait_until(cluster.leader, "a leader")
+        end(cluster, leader, kill=True)
+        send(cluster, token, bodies[60:], node=leader % 3 + 1)
+        self.assertCountEqual([json.loads(line)["body"] for line in self.parley("--json", "inbox").splitlines()], bodies)
+        begin(cluster, leader)
+        self.assertCountEqual(inbox(cluster, token, leader), bodies)
+        cluster.stop()
+
+    def test_strangers_on_the_peer_port_are_refused_and_told_once(self) -> None:
+        cluster = self.cluster(1, tls=True)
+        self.parley("cluster", "init-tls", "foreign")
+        strangers = {
+            "it has no certificate": self.showing(None),
+            "of an authority that is not known here": self.showing(self.certify("other", "foreign", "node 2")),
+            "its certificate has expired": self.showing(self.certify("old", "tls", "node 2", days=-1)),
+            "its code is not one of this node's": self.showing(None, "parley-code/1"),
+            "it does not speak TLS": None}
+        for why, context in strangers.items():
+            with self.subTest(why):
+                cluster.start()
+                for _ in range(5):
+                    heard = exchange(cluster.peer[1], hello(2), context)
+                    self.assertTrue(heard == b"" if context else b"speaks only TLS" in heard, heard)
+                self.assertEqual(len(json.loads(self.parley("--json", "cluster", "status", "--data", "n1"))["nodes"]), 1)
+                cluster.stop()
+                log = cluster.log_file(1).read_text()
+                self.assertEqual(log.count(why), 1, log)
+                self.assertNotIn("node 2", log)
+        cluster.start()
+        second = self.showing(self.certify("good", "tls", "node 2"))
+        self.assertIn(b"the certificate is not that of node 3", exchange(cluster.peer[1], hello(3), second))
+        self.assertIn(b"the leader is asked to take it in", exchange(cluster.peer[1], hello(2), second))
+
+    def test_plain_text_on_a_port_of_clients_is_refused(self) -> None:
+        cluster = self.cluster(1, tls=True)
+        cluster.start()
+        tls, cluster.tls = cluster.tls, None
+        for _ in range(5):
+            with self.assertRaisesRegex(Exception, "400.*https://"):
+                register(cluster)
+        cluster.tls = tls
+        register(cluster)  # the name is still free
+        cluster.stop()
+        self.assertEqual(cluster.log_file(1).read_text().count("is refused"), 1)
+
+    def test_a_node_does_not_join_another_authority_or_clear(self) -> None:
+        cluster = self.cluster(2, tls=True)
+        self.parley("cluster", "init-tls", "foreign")
+        cluster.flags[2] = ["--tls", self.folder / "foreign"]
+        for node in cluster.ids:
+            cluster.launch(node)
+        logged(cluster, 1, "is listed as node 2, but its certificate is of an authority that is not known here")
+        end(cluster, 2)
+        cluster.flags[2] = []
+        cluster.launch(2)
+        logged(cluster, 1, "is listed as node 2, but it does not speak TLS")
+        logged(cluster, 2, "this node needs --tls")
+        self.assertFalse(cluster.is_ready(1))
+
+    def test_a_code_is_good_once_for_an_hour_and_told_to_its_cluster_alone(self) -> None:
+        cluster, foreign = self.cluster(1, tls=True), self.cluster(1, "foreign", tls=True)
+        cluster.start()
+        foreign.start()
+
+        def join(folder: str, port: int, code: int) -> str:
+            return self.parley("cluster", "join-tls", folder, f"127.0.0.1:{port}", secret.upper(), code=code)
+
+        secret = self.parley("cluster", "code", "tls")
+        self.assertIn("was not told the code", join("second", foreign.peer[1], 1))
+        self.assertIn("clients are served there", join("second", cluster.client[1], 1))
+        self.assertIn("is there already", join("foreign/tls", cluster.peer[1], 1))
+        join("second", cluster.peer[1], 0)
+        self.assertEqual((self.folder / "second/authority.key").stat().st_mode & 0o777, 0o600)
+        self.assertIn("good once", join("third", cluster.peer[1], 1))
+        secret = self.parley("cluster", "code", "tls")
+        file, = self.folder.glob("tls/code-*")
+        os.utime(file, (0, file.stat().st_mtime - 3_602))
+        join("third", cluster.peer[1], 1)
+        self.assertEqual(list(self.folder.glob("third/*")), [])
+        cluster.flags[2] = ["--tls", self.folder / "second"]
+        begin(cluster, 2)
+
+    def test_a_certificate_of_ones_own_follows_its_files(self) -> None:
+        cluster = self.cluster(1, tls=True)
+        self.parley("cluster", "init-tls", "public")
+        chain, key = self.certify("own", "public", "first", hosts="DNS:localhost,IP:127.0.0.1")
+        cluster.flags[1] += ["--certificate", chain, "--certificate-key", key, "--advertise-http", "https://localhost"]
+        cluster.tls = ssl.create_default_context(cafile=self.folder / "public/authority.crt")
+        cluster.start()
+
+        def shown() -> str:
+            return ssl.get_server_certificate(("127.0.0.1", cluster.client[1]))
+
+        first = chain.read_text()
+        renewed, new_key = self.certify("renewed", "public", "second", hosts="DNS:localhost")
+        # As Notepad saves it, and with the authority in front.
+        chain.write_text((self.folder / "public/authority.crt").read_text() + renewed.read_text(), "utf-16", newline="\r\n")
+        logged(cluster, 1, "the key is not that of the certificate")
+        self.assertEqual(shown(), first)
+        self.assertIn("not that of the certificate", self.command(BUILD / "parleyd", "check-config", *cluster.flags[1], code=1))
+        shutil.copy(new_key, key)
+        wait_until(lambda: shown() == renewed.read_text(), "the renewed one is shown")
+        self.certify("own", "public", "third", hosts="DNS:other.example.org")
+        logged(cluster, 1, "is not for localhost")
+        self.assertEqual(shown(), renewed.read_text())
+        registering = ("--authority", "public/authority.crt", "register", "ann", "--servers")
+        self.assertIn("for another name", self.parley(*registering, f"127.0.0.1:{cluster.client[1]}", code=3))
+        self.parley(*registering, f"localhost:{cluster.client[1]}")
+
+    def test_from_clear_to_tls_and_to_another_authority_while_people_talk(self) -> None:
+        cluster = self.cluster(3)
+        cluster.start()
+        token = register(cluster)
+
+        def restart(node: int, *flags: object) -> None:
+            end(cluster, node)
+            cluster.flags[node] = flags
+            begin(cluster, node)
+            before = len(said)
+            wait_until(lambda: len(said) > before + 1, "people go on")
+
+        with talking(lambda body: send(cluster, token, [body], node=2)) as said:
+            self.parley("cluster", "init-tls", "tls")
+            for node in cluster.ids:
+                restart(node, "--tls", self.fetch_authority(cluster, node) if node > 1 else self.folder / "tls", "--insecure")
+            cluster.tls = self.showing(None)
+            for node in cluster.ids:
+                restart(node, *cluster.flags[node][:2])
+            for folder in self.folder.glob("tls*"):
+                shutil.rmtree(folder)
+            self.parley("cluster", "init-tls", "tls")
+            cluster.tls.load_verify_locations(self.folder / "tls/authority.crt")
+            end(cluster, 1)
+            cluster.launch(1)
+            logged(cluster, 1, "not known here")
+            for node in (2, 3):
+                restart(node, "--tls", self.fetch_authority(cluster, node))
+        for node in cluster.ids:
+            self.assertEqual(inbox(cluster, token, node), said)
+
+
+if __name__ == "__main__":
+    unittest.main()

@@ -1,0 +1,38 @@
+#include "parley/diagnosis.h"
+
+#include <gtest/gtest.h>
+
+namespace parley::cli {
+namespace {
+
+// What is not well where the third of three nodes says this.
+std::string ailments(const NodeReport& third) {
+  std::string all;
+  for (const Finding& finding : diagnose(
+           {{.id = 1, .report = NodeReport()}, {.id = 2, .report = NodeReport()}, {.id = 3, .report = third}},
+           true)) {
+    EXPECT_EQ(finding.cure.empty(), finding.health == Health::ok) << finding.what;
+    if (finding.health != Health::ok) {
+      all += finding.subject + (finding.health == Health::wrong ? "! " : ": ") + finding.what;
+    }
+  }
+  return all;
+}
+
+TEST(Diagnosis, NamesEachAilmentWithItsNode) {
+  EXPECT_EQ(ailments({.free_bytes = 2e9, .sync_s = 0.01, .clock_ahead_s = 4, .certificate_left_s = 2e6}), "");
+  EXPECT_EQ(ailments({.free_bytes = 500 << 20}), "disk: node 3 has 500 MiB free");
+  EXPECT_EQ(ailments({.is_disk_full = true, .free_bytes = 5 << 20}), "disk! node 3 has 5 MiB free");
+  EXPECT_EQ(ailments({.sync_s = 0.2}), "disk: node 3 takes 200 ms for a write");
+  EXPECT_EQ(ailments({.clock_ahead_s = -60}), "clock: node 3 is 60 s behind this machine");
+  EXPECT_EQ(ailments({.certificate_left_s = -1}), "certificates! node 3 shows one that has expired");
+  EXPECT_EQ(ailments({.takes_clear = true}), "certificates: node 3 speaks in clear with other machines");
+  EXPECT_EQ(ailments({.unproven_name = "a.example"}),
+            "certificates: node 3 shows one that is not for a.example");
+  EXPECT_TRUE(ailments({.version = "9.0"}).ends_with("on nodes 1, 2; 9.0 on node 3"));
+  EXPECT_EQ(ailments({.is_writable = false}),
+            "majority: voters at work: 2 of 3; the next failure stops the chat");
+}
+
+}  // namespace
+}  // namespace parley::cli

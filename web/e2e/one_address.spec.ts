@@ -1,0 +1,93 @@
+// The page over HTTPS at one name with an address for each node, in a browser that has the cluster's authority installed.
+import { execFileSync, spawn, type ChildProcess } from 'node:child_process';
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
+
+import { chromium, expect, test, type Browser } from '@playwright/test';
+
+import { freePort } from '../e2e-node/free_port';
+import config from './playwright.config';
+import { ChatPage } from './support/chat_page';
+import { kParleyd } from './support/cluster';
+import { until } from './support/wait';
+
+const kName = 'chat.example.test';
+const kHosts = ['127.0.0.1', '127.0.0.2', '127.0.0.3'];
+
+const nodes = new Map<string, ChildProcess>(); // by host
+let folder: string;
+let origin: string;
+let browser: Browser;
+
+const run = (program: string, ...words: string[]): string => execFileSync(program, words, { cwd: folder, encoding: 'utf8', stdio: 'pipe' });
+const parley = (...words: string[]): string => run(join(dirname(kParleyd), 'parley'), ...words);
+
+async function startNodes(): Promise<void> {
+  const [client, peer, http] = [String(await freePort()), String(await freePort()), String(await freePort())];
+  origin = `https://${kName}:${http}`;
+  parley('cluster', 'init-tls', 'tls', '--domain', kName);
+  for (const [index, host] of kHosts.entries()) {
+    nodes.set(host, spawn('setpriv', [
+      '--pdeathsig', 'KILL', kParleyd, '--id', String(index + 1), '--data', host, '--tls', 'tls', '--client', `${host}:${client}`,
+      '--http', `${host}:${http}`, '--advertise-http', origin, '--cluster', kHosts.map((each, at) => `${String(at + 1)}=${each}:${peer}`).join(','),
+    ], { cwd: folder, stdio: 'ignore' }));
+  }
+  await until('every node takes writes', () => kHosts.every((host) => parley('--json', 'cluster', 'status', '--data', host).includes('"writable":true')));
+}
+
+// With a home and an /etc/hosts of its own. Chromium's own resolver would take only the first line of a name.
+function startBrowser(): Promise<Browser> {
+  const launch = config.use?.launchOptions;
+  mkdirSync(join(folder, '.pki/nssdb'), { recursive: true });
+  run('certutil', '-d', 'sql:.pki/nssdb', '-N', '--empty-password');
+  run('certutil', '-d', 'sql:.pki/nssdb', '-A', '-t', 'C,,', '-n', 'parley', '-i', 'tls/authority.crt');
+  writeFileSync(join(folder, 'hosts'), kHosts.map((host) => `${host} ${kName}\n`).join(''));
+  const unshare = process.getuid?.() === 0 ? 'unshare --mount' : 'unshare --mount --map-root-user';
+  writeFileSync(join(folder, 'browser'), `#!/bin/sh\nexec ${unshare} sh -c 'mount --bind ~/hosts /etc/hosts && exec "$CHROMIUM" "$@"' sh "$@"\n`, { mode: 0o700 });
+  return chromium.launch({
+    executablePath: join(folder, 'browser'),
+    args: [...(launch?.args ?? []), '--disable-features=AsyncDns', '--no-proxy-server'],
+    env: { ...process.env, HOME: folder, RESOLV_MULTI: 'on', CHROMIUM: launch?.executablePath ?? '' },
+  });
+}
+
+test.beforeAll(async () => {
+  folder = mkdtempSync(join(tmpdir(), 'parley-e2e-'));
+  await startNodes();
+  browser = await startBrowser();
+});
+
+test.afterAll(async () => {
+  for (const node of nodes.values()) node.kill('SIGKILL');
+  await browser.close();
+  rmSync(folder, { recursive: true, force: true, maxRetries: 5 });
+});
+
+test('at one https address the page has all abilities, and keeps everything when its node dies', async () => {
+  const context = await browser.newContext({ permissions: ['clipboard-read', 'clipboard-write', 'notifications'] });
+  const page = await context.newPage();
+  const chat = new ChatPage(page, origin);
+  const served = await (await page.goto(origin))?.serverAddr();
+  expect(await page.evaluate(() => (performance.getEntriesByType('navigation')[0] as PerformanceNavigationTiming).nextHopProtocol)).toBe('h2');
+  await chat.register('ann');
+  await chat.expectLive();
+  await chat.visit('#/with/ann');
+  await chat.send('before');
+  await chat.expectCommitted('before');
+
+  await chat.messages.first().hover();
+  await chat.messages.first().getByRole('button', { name: 'Copy text' }).click();
+  await expect.poll(() => page.evaluate(() => navigator.clipboard.readText())).toBe('before');
+  // Rejects where the browser does not allow this origin to notify.
+  await page.evaluate(async () => { await (await navigator.serviceWorker.ready).showNotification('allowed'); });
+
+  expect(nodes.get(served?.ipAddress ?? '')?.kill('SIGKILL')).toBe(true);
+  await chat.send('meanwhile');
+  await chat.expectCommitted('meanwhile');
+  await chat.composer.fill('a draft');
+  await page.reload();
+  await chat.expectLive();
+  await chat.expectBodies(['before', 'meanwhile']);
+  await expect(chat.composer).toHaveValue('a draft');
+});
