@@ -77,7 +77,11 @@ Restored restore(wal::FileSystem& files, const std::string& backup_file, const s
   if (sodium_init() < 0) {
     return std::unexpected("libsodium cannot be used: no random numbers");
   }
-  const auto names = files.list(data_folder).value_or(std::vector<std::string>());
+  const auto listed = files.list(data_folder);
+  if (!listed) {
+    return std::unexpected(describe_folder_trouble(data_folder, listed.error()));
+  }
+  const std::vector<std::string>& names = *listed;
   const auto has = [&names](const char* name) { return std::ranges::find(names, name) != names.end(); };
   if (has("log") || (!has(kRestoringFolder) && std::ranges::any_of(names, is_of_state))) {
     return std::unexpected(
