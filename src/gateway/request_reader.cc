@@ -109,6 +109,11 @@ RequestReader::~RequestReader() = default;
 
 RequestReader::Progress RequestReader::feed(std::string_view bytes) {
   Progress progress;
+  // Beast 1.81 asserts that it is not asked again before the end of an empty chunked body is all there.
+  if (has_header() && parser_->http.chunked() && body_bytes() == 0 && bytes.starts_with('0') &&
+      bytes.size() < kLastChunk.size()) {
+    return progress;
+  }
   boost::system::error_code error;
   progress.consumed_bytes = parser_->http.put(boost::asio::const_buffer(bytes.data(), bytes.size()), error);
   if (error && error != http::error::need_more) {

@@ -10,6 +10,7 @@
 #include "base/limits.h"
 #include "base/request_size.h"
 #include "gateway/connect.h"
+#include "gateway/request_reader.h"
 #include "tests/gateway/gateway_fixture.h"
 
 namespace parley::test {
@@ -77,6 +78,13 @@ TEST_F(Limits, HeadersOfChunksAndTrailersAreAtMost16KiB) {
   const std::string much(100'000, 'x');
   EXPECT_EQ(refusal_of(head + "2;" + much).status, 431);
   EXPECT_EQ(refusal_of(head + "2\r\n{}\r\n0\r\nX-Large: " + much).status, 431);
+}
+
+TEST(RequestReader, WaitsForTheEndOfAnEmptyChunkedBody) {
+  gateway::RequestReader reader({.max_header_bytes = 1'024, .max_body_bytes = 1'024});
+  EXPECT_FALSE(reader.feed("POST / HTTP/1.1\r\nHost: a\r\nTransfer-Encoding: chunked\r\n\r\n0\r\n").is_done);
+  EXPECT_EQ(reader.feed("0\r\n\r").consumed_bytes, 0U);
+  EXPECT_TRUE(reader.feed("0\r\n\r\n").is_done);
 }
 
 TEST_F(Limits, AChunkedRequestIsRead) {
