@@ -28,6 +28,7 @@ pkg_check_modules(utf8proc REQUIRED IMPORTED_TARGET GLOBAL libutf8proc)
 pkg_check_modules(zstd REQUIRED IMPORTED_TARGET GLOBAL libzstd)
 pkg_check_modules(systemd REQUIRED IMPORTED_TARGET GLOBAL libsystemd)
 pkg_check_modules(readline REQUIRED IMPORTED_TARGET GLOBAL readline)
+find_library(zxcvbn_library zxcvbn REQUIRED)
 
 include(cmake/Parley.cmake)
 enable_testing()

@@ -1,1 +1,1 @@
-parley_library(parley_base SOURCES address.cc closest_name.cc crc32c.cc ensure.cc error.cc hex.cc host_finder.cc listening.cc local_socket.cc parker.cc request_size.cc standard_files.cc system_names.cc text_list.cc uuid7.cc web_address.cc plain_text.cc whole_file.cc connecting.cc)
+parley_library(parley_base SOURCES address.cc closest_name.cc crc32c.cc ensure.cc error.cc hex.cc host_finder.cc listening.cc local_socket.cc parker.cc request_size.cc standard_files.cc system_names.cc text_list.cc uuid7.cc web_address.cc plain_text.cc whole_file.cc connecting.cc ip_network.cc)

@@ -19,10 +19,32 @@ inline constexpr std::size_t kMaxGlobNamesLookedAt = 10'000;
 inline constexpr std::size_t kMaxSessionsPerAccount = 20;
 inline constexpr std::int64_t kSessionLifetime_ms = 30LL * 24 * 3600 * 1000;  // of cluster time
 
+// Links that invite, or reset a password
+inline constexpr std::size_t kMaxLinks = 200;
+inline constexpr std::uint32_t kMaxLinkUses = 1'000;
+inline constexpr std::uint32_t kMaxLinkDays = 30;
+
 // Messages
 inline constexpr std::size_t kMaxBodyBytes = 16'384;
 inline constexpr std::size_t kMaxIdsPerRequest = 1'000;
 inline constexpr std::size_t kMaxRowsPerCommand = 500;  // rule 9; a set of ids: its 1,000
+
+inline constexpr std::int64_t kEditTime_ms = 24LL * 3600 * 1000;  // from sent_at
+inline constexpr std::size_t kMaxEdits = 20;
+inline constexpr std::size_t kMaxReactions = 400;  // to one message
+inline constexpr std::size_t kMaxEmojis = 20;      // different ones among them
+inline constexpr std::size_t kMaxEmojiBytes = 40;
+inline constexpr std::size_t kMaxPins = 50;        // of one conversation
+inline constexpr std::size_t kMaxMentions = 50;    // of one message; later ones are text
+inline constexpr std::size_t kMaxNamesShown = 20;  // of who reacted, or read
+
+// Rooms and profiles
+inline constexpr std::size_t kMaxShownNameChars = 64;
+inline constexpr std::size_t kMaxLineChars = 250;  // a topic, a line about oneself, a search
+inline constexpr std::size_t kMaxRoomMembers = 10'000;
+inline constexpr std::size_t kMaxRoomsPerAccount = 1'000;
+inline constexpr std::size_t kMaxMembersPerChange = 200;
+inline constexpr std::size_t kMaxUnreadCounted = 1'000;  // in one room
 
 // Pages
 inline constexpr std::int32_t kDefaultPageSize = 50;

@@ -6,6 +6,8 @@ parley_library(parley_chat
     result_table.cc row_walk.cc schema.cc session_table.cc sqlite.cc state_copy.cc state_hash.cc state_inspection.cc
     state_machine.cc state_row.cc store.cc token.cc turn.cc
     turn_accounts.cc turn_events.cc turn_messages.cc turn_sweep.cc validate.cc vfs_file.cc wal_mover.cc written_again.cc
+    access.cc access_tables.cc command.cc reader_access.cc turn_access.cc
+    folding.cc reader_rooms.cc room_tables.cc search_index.cc search_query.cc turn_changes.cc turn_rooms.cc views.cc
   DEPENDS parley_base parley_proto Boost::headers SQLiteCpp SQLite::SQLite3 PkgConfig::sodium PkgConfig::utf8proc)
 # Its declarations are left out of the header otherwise; Debian's library has it.
 target_compile_definitions(parley_chat PRIVATE SQLITE_ENABLE_PREUPDATE_HOOK)

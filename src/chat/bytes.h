@@ -31,6 +31,15 @@ class ByteReader {
     const std::string_view raw = take_bytes(sizeof(T));
     return raw.empty() ? T{} : base::read_le<T>(raw, 0);
   }
+  // Of append_ids.
+  template <class Id>
+  std::vector<Id> take_ids() {
+    std::vector<Id> ids;
+    for (auto left = take<std::uint32_t>(); left > 0 && !failed_; --left) {
+      ids.emplace_back(take<std::uint64_t>());
+    }
+    return ids;
+  }
   std::string_view take_bytes(std::size_t size_bytes) {
     if (rest_.size() < size_bytes) {
       failed_ = true;

@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <expected>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <variant>
@@ -11,6 +12,8 @@
 
 #include "base/ids.h"
 #include "base/uuid7.h"
+#include "chat/access.h"
+#include "chat/rooms.h"
 #include "chat/types.h"
 
 namespace parley::chat {
@@ -35,6 +38,8 @@ struct CreateAccount {
   std::string name;           // folded to lower case
   std::string password_hash;  // libsodium's argon2id string
   SessionHash session;
+  std::optional<Origin> origin;
+  std::optional<LinkHash> invitation;
   bool operator==(const CreateAccount&) const = default;
 };
 // The password was checked against this version. The API gives a log-in no request_id; the node makes one for
@@ -44,11 +49,13 @@ struct LogIn {
   AccountId account;
   PasswordVersion checked;
   SessionHash session;
+  std::optional<Origin> origin;
   bool operator==(const LogIn&) const = default;
 };
 struct LogOut {
   RequestKey request;
   Authority authority;
+  std::optional<Origin> origin;
   bool operator==(const LogOut&) const = default;
 };
 struct ChangePassword {
@@ -56,12 +63,14 @@ struct ChangePassword {
   Authority authority;
   PasswordVersion checked;
   std::string new_password_hash;
+  std::optional<Origin> origin;
   bool operator==(const ChangePassword&) const = default;
 };
 struct DeleteAccount {
   RequestKey request;
   Authority authority;
   PasswordVersion checked;
+  std::optional<Origin> origin;
   bool operator==(const DeleteAccount&) const = default;
 };
 struct SendMessage {
@@ -70,7 +79,12 @@ struct SendMessage {
   std::string recipient;   // folded to lower case
   AccountId recipient_id;  // none: whoever has the name
   std::string body;
+  RoomId room;  // instead of a recipient
+  MessageId reply_to;
   bool operator==(const SendMessage&) const = default;
+
+  // The first format knows it.
+  [[nodiscard]] bool is_plain() const { return room.is_none() && reply_to.is_none(); }
 };
 struct MarkRead {
   RequestKey request;
@@ -116,14 +130,141 @@ struct CompareStates {
   bool operator==(const CompareStates&) const = default;
 };
 
+// Stands in for the command that the right password would have led to, with its request and authority. Both
+// take one way through the log, so nobody learns that a guess was wrong before it is counted (rule 18).
+struct WrongPassword {
+  RequestKey request;
+  std::optional<Authority> authority;
+  Origin origin;
+  NameKey name;
+  AccountId account;             // none: nobody has the name
+  bool is_for_deletion = false;  // which a full disk lets through
+  bool operator==(const WrongPassword&) const = default;
+};
+struct ResetPassword {
+  RequestKey request;
+  Origin origin;
+  LinkHash link;
+  std::string new_password_hash;
+  bool operator==(const ResetPassword&) const = default;
+};
+
+// What admins do. Without an authority it is the operator's word.
+struct EndSessions {
+  RequestKey request;
+  std::optional<Authority> authority;
+  Origin origin;
+  std::optional<Whom> whom;          // nothing: oneself, as everybody may
+  std::optional<SessionId> session;  // nothing: all but the authority's
+  bool operator==(const EndSessions&) const = default;
+};
+struct SetRegistration {
+  RequestKey request;
+  std::optional<Authority> authority;
+  Origin origin;
+  Registration registration{};
+  bool operator==(const SetRegistration&) const = default;
+};
+struct MakeLink {
+  RequestKey request;
+  std::optional<Authority> authority;
+  Origin origin;
+  LinkHash hash;
+  std::optional<Whom> resets;  // nothing: an invitation
+  std::uint32_t uses = 1;
+  std::uint32_t days = 1;
+  bool operator==(const MakeLink&) const = default;
+};
+struct RevokeLink {
+  RequestKey request;
+  std::optional<Authority> authority;
+  Origin origin;
+  LinkId link;
+  bool operator==(const RevokeLink&) const = default;
+};
+struct SetStanding {
+  RequestKey request;
+  std::optional<Authority> authority;
+  Origin origin;
+  Whom whom;
+  Standing standing{};
+  bool operator==(const SetStanding&) const = default;
+};
+
+struct CreateRoom {
+  RequestKey request;
+  Authority authority;
+  FoldedName name;
+  std::string topic;
+  bool by_invitation = false;
+  bool hides_past = false;
+  bool operator==(const CreateRoom&) const = default;
+};
+struct UpdateRoom {
+  RequestKey request;
+  Authority authority;
+  RoomId room;
+  std::optional<FoldedName> name;
+  std::optional<std::string> topic;
+  std::optional<bool> by_invitation;
+  std::optional<bool> archived;
+  bool operator==(const UpdateRoom&) const = default;
+};
+struct JoinOrLeave {
+  RequestKey request;
+  Authority authority;
+  RoomId room;
+  bool joins = false;
+  bool operator==(const JoinOrLeave&) const = default;
+};
+struct ChangeMembers {
+  RequestKey request;
+  Authority authority;
+  RoomId room;
+  MemberChange change{};
+  std::vector<AccountId> accounts;
+  bool operator==(const ChangeMembers&) const = default;
+};
+struct SetSeat {
+  RequestKey request;
+  Authority authority;
+  RoomId room;
+  std::optional<MessageId> read_up_to;  // none: all
+  std::optional<bool> muted;
+  bool operator==(const SetSeat&) const = default;
+};
+struct ChangeMessage {
+  RequestKey request;
+  Authority authority;
+  MessageId message;
+  MessageChange change{};
+  std::string text;  // the new body, or the emoji
+  bool operator==(const ChangeMessage&) const = default;
+};
+struct SetProfile {
+  RequestKey request;
+  Authority authority;
+  std::optional<FoldedName> display_name;
+  std::optional<std::string> about;
+  bool operator==(const SetProfile&) const = default;
+};
+
+// In the order of their numbers, from 1.
 using Command =
     std::variant<CreateAccount, LogIn, LogOut, ChangePassword, DeleteAccount, SendMessage, MarkRead,
-                 DeleteMessages, Sweep, Tick, AnnounceNode, RenewSession, CompareStates>;
+                 DeleteMessages, Sweep, Tick, AnnounceNode, RenewSession, CompareStates, WrongPassword,
+                 ResetPassword, EndSessions, SetRegistration, MakeLink, RevokeLink, SetStanding, CreateRoom,
+                 UpdateRoom, JoinOrLeave, ChangeMembers, SetSeat, ChangeMessage, SetProfile>;
 
 // The number (parley.internal.v1.Command) of the newest command. A node that meets one that it does not know
 // stops applying: so each says in its Hello what it knows, and a command is proposed only once all members
 // know it (node::NodeStatus::newest_common_command).
-inline constexpr std::uint32_t kNewestCommand = CompareStates::kNumber;
+inline constexpr std::uint32_t kNewestCommand = std::variant_size_v<Command>;
+
+// The first command that needs a format brings the state to it, on every node at the same position (rule 19).
+[[nodiscard]] StateFormat format_of(const Command& command);
+// Who knows this command knows the format.
+[[nodiscard]] std::uint32_t newest_command_of(StateFormat format);
 
 // The bytes of a log entry (parley.internal.v1.Command). Stops the process if the command breaks a limit of
 // the format (well_formed): the service has refused that, and no node could apply it.
@@ -137,8 +278,9 @@ inline constexpr std::uint32_t kNewestCommand = CompareStates::kNumber;
 // wrong.
 [[nodiscard]] std::expected<void, std::string> well_formed(const Command& command);
 
-// The request's key and authority, for the commands that carry one.
+// The request's key, authority and origin, for the commands that carry one.
 [[nodiscard]] const RequestKey* request_key(const Command& command);
 [[nodiscard]] const Authority* authority(const Command& command);
+[[nodiscard]] const Origin* origin(const Command& command);
 
 }  // namespace parley::chat

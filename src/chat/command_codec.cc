@@ -1,166 +1,152 @@
 #include <google/protobuf/arena.h>
 #include <google/protobuf/unknown_field_set.h>
 
-#include <algorithm>
 #include <array>
+#include <boost/mp11/algorithm.hpp>
 #include <cstring>
-#include <limits>
 #include <utility>
 
 #include "base/ensure.h"
 #include "base/limits.h"
-#include "chat/command.h"
-#include "chat/names.h"
-#include "chat/validate.h"
+#include "chat/command_fields.h"
 #include "parley/internal/v1/command.pb.h"
 
 namespace parley::chat {
 namespace {
 
 namespace pb = ::parley::internal::v1;
+using Wire = google::protobuf::Message;
+using WireField = google::protobuf::FieldDescriptor;
 
-constexpr std::size_t kMaxPasswordHashBytes = 256;
-constexpr std::size_t kMaxAddressBytes = 512;
 constexpr std::size_t kArenaBytes = 2048;  // holds a command but for its texts
 
-template <class Bytes>
-std::string to_text(const Bytes& bytes) {
-  return {reinterpret_cast<const char*>(bytes.data()), bytes.size()};
-}
-
-void put(pb::RequestKey& out, const RequestKey& key) {
-  out.set_id(to_text(key.id.bytes));
-  out.set_content_digest(key.content_digest);
-}
-
-void put(pb::Authority& out, const Authority& authority) {
-  out.set_account(authority.account.value());
-  out.set_session(to_text(authority.session.bytes));
-}
-
-template <class Out>
-void put_message_ids(Out& out, const std::vector<MessageId>& ids) {
-  out.mutable_message_ids()->Reserve(static_cast<int>(ids.size()));
-  for (const MessageId id : ids) {
-    out.add_message_ids(id.value());
-  }
-}
-
-struct Encoder {
-  pb::Command& out;
-
-  void operator()(const CreateAccount& c) {
-    auto& to = *out.mutable_create_account();
-    put(*to.mutable_request(), c.request);
-    to.set_name(c.name);
-    to.set_password_hash(c.password_hash);
-    to.set_session(to_text(c.session.bytes));
-  }
-  void operator()(const LogIn& c) {
-    auto& to = *out.mutable_log_in();
-    put(*to.mutable_request(), c.request);
-    to.set_account(c.account.value());
-    to.set_checked(c.checked.value());
-    to.set_session(to_text(c.session.bytes));
-  }
-  void operator()(const LogOut& c) {
-    auto& to = *out.mutable_log_out();
-    put(*to.mutable_request(), c.request);
-    put(*to.mutable_authority(), c.authority);
-  }
-  void operator()(const ChangePassword& c) {
-    auto& to = *out.mutable_change_password();
-    put(*to.mutable_request(), c.request);
-    put(*to.mutable_authority(), c.authority);
-    to.set_checked(c.checked.value());
-    to.set_new_password_hash(c.new_password_hash);
-  }
-  void operator()(const DeleteAccount& c) {
-    auto& to = *out.mutable_delete_account();
-    put(*to.mutable_request(), c.request);
-    put(*to.mutable_authority(), c.authority);
-    to.set_checked(c.checked.value());
-  }
-  void operator()(const SendMessage& c) {
-    auto& to = *out.mutable_send_message();
-    put(*to.mutable_request(), c.request);
-    put(*to.mutable_authority(), c.authority);
-    to.set_recipient(c.recipient);
-    to.set_recipient_id(c.recipient_id.value());
-    to.set_body(c.body);
-  }
-  void operator()(const MarkRead& c) {
-    auto& to = *out.mutable_mark_read();
-    put(*to.mutable_request(), c.request);
-    put(*to.mutable_authority(), c.authority);
-    put_message_ids(to, c.message_ids);
-  }
-  void operator()(const DeleteMessages& c) {
-    auto& to = *out.mutable_delete_messages();
-    put(*to.mutable_request(), c.request);
-    put(*to.mutable_authority(), c.authority);
-    put_message_ids(to, c.message_ids);
-  }
-  void operator()(const Sweep&) { out.mutable_sweep(); }
-  void operator()(const Tick&) { out.mutable_tick(); }
-  void operator()(const AnnounceNode& c) {
-    auto& to = *out.mutable_announce_node();
-    to.set_node(c.node.value());
-    to.set_incarnation(c.incarnation.value());
-    to.set_peer_address(c.peer_address);
-    to.set_client_address(c.client_address);
-    to.set_http_address(c.http_address);
-  }
-  void operator()(const RenewSession& c) {
-    put(*out.mutable_renew_session()->mutable_authority(), c.authority);
-  }
-  void operator()(const CompareStates&) { out.mutable_compare_states(); }
-};
 static_assert(RenewSession::kNumber == pb::Command::kRenewSessionFieldNumber);
 static_assert(CompareStates::kNumber == pb::Command::kCompareStatesFieldNumber);
+
+std::string to_text(const IsBytes auto& value) { return {value.bytes.begin(), value.bytes.end()}; }
+
+// A field of another type than command.proto says ends the process.
+template <class T>
+void put(Wire& out, int number, const T& value) {
+  const WireField* const field = out.GetDescriptor()->FindFieldByNumber(number);
+  const auto& wire = *out.GetReflection();
+  if constexpr (IsOptional<T>) {
+    if (value) {
+      put(out, number, *value);
+    }
+  } else if constexpr (HasFields<T>) {
+    Wire& inner = *wire.MutableMessage(&out, field);
+    for_each_field(value, [&inner, at = 0](const auto& part) mutable { put(inner, ++at, part); });
+  } else if constexpr (IsList<T>) {
+    for (const auto id : value) {
+      wire.AddUInt64(&out, field, id.value());
+    }
+  } else if constexpr (IsId<T>) {
+    put(out, number, value.value());
+  } else if constexpr (IsBytes<T>) {
+    put(out, number, to_text(value));
+  } else if constexpr (Is<T, std::string>) {
+    wire.SetString(&out, field, value);
+  } else if constexpr (Is<T, bool>) {
+    wire.SetBool(&out, field, value);
+  } else if constexpr (Is<T, std::uint64_t>) {
+    wire.SetUInt64(&out, field, value);
+  } else {
+    wire.SetUInt32(&out, field, static_cast<std::uint32_t>(value));
+  }
+}
+
+// Most commands are sends: they do without reflection.
+void put_send(pb::SendMessage& out, const SendMessage& send) {
+  out.mutable_request()->set_id(to_text(send.request.id));
+  out.mutable_request()->set_content_digest(send.request.content_digest);
+  out.mutable_authority()->set_account(send.authority.account.value());
+  out.mutable_authority()->set_session(to_text(send.authority.session));
+  out.set_recipient(send.recipient);
+  out.set_recipient_id(send.recipient_id.value());
+  out.set_body(send.body);
+  out.set_room(send.room.value());
+  out.set_reply_to(send.reply_to.value());
+}
 
 // Takes the parts of a decoded message; the first one that is wrong is remembered.
 class Decoder {
  public:
-  template <class Array>
-  void take(Array& to, const std::string& from, const char* what) {
-    if (from.size() != to.size()) {
-      fail(std::string(what) + " has " + std::to_string(from.size()) + " bytes");
+  Command take_any(const pb::Command& from) {
+    known(from);
+    Command command;
+    if (const int number = from.command_case(); number == pb::Command::COMMAND_NOT_SET) {
+      fail("no command that this version knows");
+    } else if (from.has_send_message()) {
+      take_send(from.send_message(), command.emplace<SendMessage>());
+    } else {
+      boost::mp11::mp_with_index<kNewestCommand>(static_cast<std::size_t>(number - 1), [&](auto index) {
+        take(from, number, command.emplace<index>());
+      });
+    }
+    return command;
+  }
+  [[nodiscard]] const std::string& error() const { return error_; }
+
+ private:
+  template <class T>
+  void take(const Wire& from, int number, T& value) {
+    const WireField* const field = from.GetDescriptor()->FindFieldByNumber(number);
+    const auto& wire = *from.GetReflection();
+    if constexpr (IsOptional<T>) {
+      if (wire.HasField(from, field)) {
+        take(from, number, value.emplace());
+      }
+    } else if constexpr (HasFields<T>) {
+      const Wire& inner = wire.GetMessage(from, field);
+      known(inner);
+      for_each_field(value, [&, at = 0](auto& part) mutable { take(inner, ++at, part); });
+    } else if constexpr (IsList<T>) {
+      for (int at = 0, size = wire.FieldSize(from, field); at < size; ++at) {
+        value.emplace_back(wire.GetRepeatedUInt64(from, field, at));
+      }
+    } else if constexpr (IsId<T>) {
+      typename T::rep plain{};
+      take(from, number, plain);
+      value = T(plain);
+    } else if constexpr (IsBytes<T>) {
+      take_bytes(wire.GetString(from, field), value);
+    } else if constexpr (Is<T, std::string>) {
+      value = wire.GetString(from, field);
+    } else if constexpr (Is<T, bool>) {
+      value = wire.GetBool(from, field);
+    } else if constexpr (Is<T, std::uint64_t>) {
+      value = wire.GetUInt64(from, field);
+    } else {
+      value = static_cast<T>(wire.GetUInt32(from, field));
+      if (static_cast<std::uint32_t>(value) != wire.GetUInt32(from, field)) {
+        fail("a choice that this version does not know");
+      }
+    }
+  }
+  void take_send(const pb::SendMessage& from, SendMessage& send) {
+    known(from);
+    known(from.request());
+    known(from.authority());
+    take_bytes(from.request().id(), send.request.id);
+    send.request.content_digest = from.request().content_digest();
+    send.authority.account = AccountId(from.authority().account());
+    take_bytes(from.authority().session(), send.authority.session);
+    send.recipient = from.recipient();
+    send.recipient_id = AccountId(from.recipient_id());
+    send.body = from.body();
+    send.room = RoomId(from.room());
+    send.reply_to = MessageId(from.reply_to());
+  }
+  void take_bytes(const std::string& from, IsBytes auto& to) {
+    if (from.size() != to.bytes.size()) {
+      fail("an id or a hash has " + std::to_string(from.size()) + " bytes");
       return;
     }
-    std::memcpy(to.data(), from.data(), to.size());
-  }
-  RequestKey request(const pb::RequestKey& from) {
-    known(from);
-    RequestKey key;
-    take(key.id.bytes, from.id(), "a request id");
-    key.content_digest = from.content_digest();
-    return key;
-  }
-  Authority authority(const pb::Authority& from) {
-    known(from);
-    Authority authority;
-    authority.account = AccountId(from.account());
-    authority.session = session(from.session());
-    return authority;
-  }
-  SessionHash session(const std::string& from) {
-    SessionHash hash;
-    take(hash.bytes, from, "a session hash");
-    return hash;
-  }
-  template <class From>
-  std::vector<MessageId> ids(const From& from) {
-    std::vector<MessageId> ids;
-    ids.reserve(static_cast<std::size_t>(from.message_ids_size()));
-    for (const std::uint64_t id : from.message_ids()) {
-      ids.emplace_back(id);
-    }
-    return ids;
+    std::memcpy(to.bytes.data(), from.data(), from.size());
   }
   // A field of a newer format: its meaning is not ours to leave out.
-  template <class From>
-  void known(const From& from) {
+  void known(const Wire& from) {
     if (!from.GetReflection()->GetUnknownFields(from).empty()) {
       fail("a field that this version does not know");
     }
@@ -170,220 +156,21 @@ class Decoder {
       error_ = std::move(why);
     }
   }
-  [[nodiscard]] const std::string& error() const { return error_; }
 
- private:
   std::string error_;
 };
 
-Command take(Decoder& d, const pb::CreateAccount& c) {
-  return CreateAccount{.request = d.request(c.request()),
-                       .name = c.name(),
-                       .password_hash = c.password_hash(),
-                       .session = d.session(c.session())};
-}
-Command take(Decoder& d, const pb::LogIn& c) {
-  return LogIn{.request = d.request(c.request()),
-               .account = AccountId(c.account()),
-               .checked = PasswordVersion(c.checked()),
-               .session = d.session(c.session())};
-}
-Command take(Decoder& d, const pb::LogOut& c) {
-  return LogOut{.request = d.request(c.request()), .authority = d.authority(c.authority())};
-}
-Command take(Decoder& d, const pb::ChangePassword& c) {
-  return ChangePassword{.request = d.request(c.request()),
-                        .authority = d.authority(c.authority()),
-                        .checked = PasswordVersion(c.checked()),
-                        .new_password_hash = c.new_password_hash()};
-}
-Command take(Decoder& d, const pb::DeleteAccount& c) {
-  return DeleteAccount{.request = d.request(c.request()),
-                       .authority = d.authority(c.authority()),
-                       .checked = PasswordVersion(c.checked())};
-}
-Command take(Decoder& d, const pb::SendMessage& c) {
-  return SendMessage{.request = d.request(c.request()),
-                     .authority = d.authority(c.authority()),
-                     .recipient = c.recipient(),
-                     .recipient_id = AccountId(c.recipient_id()),
-                     .body = c.body()};
-}
-Command take(Decoder& d, const pb::MarkRead& c) {
-  return MarkRead{
-      .request = d.request(c.request()), .authority = d.authority(c.authority()), .message_ids = d.ids(c)};
-}
-Command take(Decoder& d, const pb::DeleteMessages& c) {
-  return DeleteMessages{
-      .request = d.request(c.request()), .authority = d.authority(c.authority()), .message_ids = d.ids(c)};
-}
-Command take(Decoder&, const pb::Sweep&) { return Sweep{}; }
-Command take(Decoder&, const pb::Tick&) { return Tick{}; }
-Command take(Decoder&, const pb::AnnounceNode& c) {
-  return AnnounceNode{.node = base::NodeId(c.node()),
-                      .incarnation = base::Incarnation(c.incarnation()),
-                      .peer_address = c.peer_address(),
-                      .client_address = c.client_address(),
-                      .http_address = c.http_address()};
-}
-Command take(Decoder& d, const pb::RenewSession& c) {
-  return RenewSession{.authority = d.authority(c.authority())};
-}
-Command take(Decoder&, const pb::CompareStates&) { return CompareStates{}; }
-
-template <class From>
-Command take_known(Decoder& d, const From& from) {
-  d.known(from);
-  return take(d, from);
-}
-
-Command take_any(Decoder& d, const pb::Command& from) {
-  d.known(from);
-  switch (from.command_case()) {
-    case pb::Command::kCreateAccount:
-      return take_known(d, from.create_account());
-    case pb::Command::kLogIn:
-      return take_known(d, from.log_in());
-    case pb::Command::kLogOut:
-      return take_known(d, from.log_out());
-    case pb::Command::kChangePassword:
-      return take_known(d, from.change_password());
-    case pb::Command::kDeleteAccount:
-      return take_known(d, from.delete_account());
-    case pb::Command::kSendMessage:
-      return take_known(d, from.send_message());
-    case pb::Command::kMarkRead:
-      return take_known(d, from.mark_read());
-    case pb::Command::kDeleteMessages:
-      return take_known(d, from.delete_messages());
-    case pb::Command::kSweep:
-      return take_known(d, from.sweep());
-    case pb::Command::kTick:
-      return take_known(d, from.tick());
-    case pb::Command::kAnnounceNode:
-      return take_known(d, from.announce_node());
-    case pb::Command::kRenewSession:
-      return take_known(d, from.renew_session());
-    case pb::Command::kCompareStates:
-      return take_known(d, from.compare_states());
-    case pb::Command::COMMAND_NOT_SET:
-      d.fail("no command that this version knows");
-  }
-  return Tick{};
-}
-
-using Form = std::expected<void, std::string>;
-
-// An id is a position, and SQLite's integers are signed.
-bool is_id(std::uint64_t value) {
-  return value > 0 && value <= static_cast<std::uint64_t>(std::numeric_limits<std::int64_t>::max());
-}
-
-Form check(const RequestKey& key) {
-  return key.id.is_none() ? Form(std::unexpected("no request id")) : Form();
-}
-
-Form check(const Authority& authority) {
-  if (!is_id(authority.account.value()) || authority.session.is_none()) {
-    return std::unexpected("an authority without account or session");
-  }
-  return {};
-}
-
-Form both(Form first, Form second) { return first ? std::move(second) : std::move(first); }
-
-Form check(const RequestKey& key, const Authority& authority) { return both(check(authority), check(key)); }
-
-Form check_hash(const std::string& hash) {
-  if (hash.empty() || hash.size() > kMaxPasswordHashBytes) {
-    return std::unexpected("a password hash of " + std::to_string(hash.size()) + " bytes");
-  }
-  return {};
-}
-
-Form check_ids(const std::vector<MessageId>& ids) {
-  if (ids.empty() || ids.size() > base::kMaxIdsPerRequest) {
-    return std::unexpected("a set of " + std::to_string(ids.size()) + " ids");
-  }
-  for (const MessageId id : ids) {
-    if (!is_id(id.value())) {
-      return std::unexpected("a message id that is none");
-    }
-  }
-  std::vector<MessageId> sorted = ids;
-  std::ranges::sort(sorted);
-  if (std::ranges::adjacent_find(sorted) != sorted.end()) {
-    return std::unexpected("a message id twice");
-  }
-  return {};
-}
-
-struct FormCheck {
-  Form operator()(const CreateAccount& c) const {
-    if (!is_name(c.name) || c.session.is_none()) {
-      return std::unexpected("an account without name or session");
-    }
-    return both(check_hash(c.password_hash), check(c.request));
-  }
-  Form operator()(const LogIn& c) const {
-    if (!is_id(c.account.value()) || !is_id(c.checked.value()) || c.session.is_none()) {
-      return std::unexpected("a log-in without account, password version or session");
-    }
-    return check(c.request);
-  }
-  Form operator()(const LogOut& c) const { return check(c.request, c.authority); }
-  Form operator()(const ChangePassword& c) const {
-    if (!is_id(c.checked.value())) {
-      return std::unexpected("no password version");
-    }
-    return both(check_hash(c.new_password_hash), check(c.request, c.authority));
-  }
-  Form operator()(const DeleteAccount& c) const {
-    if (!is_id(c.checked.value())) {
-      return std::unexpected("no password version");
-    }
-    return check(c.request, c.authority);
-  }
-  Form operator()(const SendMessage& c) const {
-    if (!is_name(c.recipient) || (!c.recipient_id.is_none() && !is_id(c.recipient_id.value()))) {
-      return std::unexpected("no recipient");
-    }
-    if (c.body.empty() || c.body.size() > base::kMaxBodyBytes || !is_utf8(c.body)) {
-      return std::unexpected("a body of " + std::to_string(c.body.size()) + " bytes, or no UTF-8");
-    }
-    return check(c.request, c.authority);
-  }
-  Form operator()(const MarkRead& c) const {
-    return both(check_ids(c.message_ids), check(c.request, c.authority));
-  }
-  Form operator()(const DeleteMessages& c) const {
-    return both(check_ids(c.message_ids), check(c.request, c.authority));
-  }
-  Form operator()(const Sweep&) const { return {}; }
-  Form operator()(const Tick&) const { return {}; }
-  Form operator()(const AnnounceNode& c) const {
-    const std::size_t longest =
-        std::max({c.peer_address.size(), c.client_address.size(), c.http_address.size()});
-    if (c.node.is_none() || c.incarnation.is_none() || longest > kMaxAddressBytes) {
-      return std::unexpected("a node without id or incarnation, or a long address");
-    }
-    return {};
-  }
-  Form operator()(const RenewSession& c) const { return check(c.authority); }
-  Form operator()(const CompareStates&) const { return {}; }
-};
-
 }  // namespace
-
-std::expected<void, std::string> well_formed(const Command& command) {
-  return std::visit(FormCheck{}, command);
-}
 
 std::string encode(const Command& command) {
   const auto form = well_formed(command);
   base::ensure(form.has_value(), form ? "" : form.error());
   pb::Command out;
-  std::visit(Encoder{out}, command);
+  if (const auto* const send = std::get_if<SendMessage>(&command)) {
+    put_send(*out.mutable_send_message(), *send);
+  } else {
+    std::visit([&](const auto& c) { put(out, static_cast<int>(command.index()) + 1, c); }, command);
+  }
   return out.SerializeAsString();
 }
 
@@ -399,7 +186,7 @@ std::expected<Command, std::string> decode_command(std::string_view bytes) {
     return std::unexpected("not a command of this version");
   }
   Decoder decoder;
-  Command command = take_any(decoder, from);
+  Command command = decoder.take_any(from);
   if (!decoder.error().empty()) {
     return std::unexpected(decoder.error());
   }
@@ -407,30 +194,6 @@ std::expected<Command, std::string> decode_command(std::string_view bytes) {
     return std::unexpected(form.error());
   }
   return command;
-}
-
-const RequestKey* request_key(const Command& command) {
-  return std::visit(
-      [](const auto& c) -> const RequestKey* {
-        if constexpr (requires { c.request; }) {
-          return &c.request;
-        } else {
-          return nullptr;
-        }
-      },
-      command);
-}
-
-const Authority* authority(const Command& command) {
-  return std::visit(
-      [](const auto& c) -> const Authority* {
-        if constexpr (requires { c.authority; }) {
-          return &c.authority;
-        } else {
-          return nullptr;
-        }
-      },
-      command);
 }
 
 }  // namespace parley::chat

@@ -11,16 +11,10 @@ namespace {
 constexpr std::uint8_t kKindRead = 1;
 constexpr std::uint8_t kKindDeleted = 2;
 constexpr std::uint8_t kKindGone = 3;
-
-template <class Id>
-std::vector<Id> take_ids(ByteReader& in) {
-  std::vector<Id> ids;
-  const auto count = in.take<std::uint32_t>();
-  for (std::uint32_t i = 0; i < count && !in.failed(); ++i) {
-    ids.emplace_back(in.take<std::uint64_t>());
-  }
-  return ids;
-}
+constexpr std::uint8_t kKindOfMessage = 4;
+constexpr std::uint8_t kKindOfRoom = 5;
+constexpr std::uint8_t kKindOfSeat = 6;
+constexpr std::uint8_t kKindOfProfile = 7;
 
 struct DetailsWriter {
   std::string out;
@@ -41,6 +35,25 @@ struct DetailsWriter {
     out.push_back(static_cast<char>(kKindGone));
     append_ids(out, gone.told);
   }
+  void operator()(const EventRecord::OfMessage& changed) {
+    out.push_back(static_cast<char>(kKindOfMessage));
+    base::append_le(out, changed.message.value());
+    out.push_back(static_cast<char>(changed.change));
+    out += changed.emoji;
+  }
+  void operator()(const EventRecord::OfRoom& changed) {
+    out.push_back(static_cast<char>(kKindOfRoom));
+    base::append_le(out, changed.room.value());
+    out.push_back(static_cast<char>(changed.change));
+    append_ids(out, changed.accounts);
+  }
+  void operator()(const SeatChanged& changed) {
+    out.push_back(static_cast<char>(kKindOfSeat));
+    base::append_le(out, changed.room.value());
+    base::append_le(out, changed.read_up_to.value());
+    out.push_back(static_cast<char>(changed.is_muted));
+  }
+  void operator()(const EventRecord::OfProfile&) { out.push_back(static_cast<char>(kKindOfProfile)); }
 };
 
 EventRecord::Read take_read(ByteReader& in) {
@@ -48,7 +61,7 @@ EventRecord::Read take_read(ByteReader& in) {
   const auto groups = in.take<std::uint32_t>();
   for (std::uint32_t i = 0; i < groups && !in.failed(); ++i) {
     const AccountId sender(in.take<std::uint64_t>());
-    read.groups.push_back({.sender = sender, .ids = take_ids<MessageId>(in)});
+    read.groups.push_back({.sender = sender, .ids = in.take_ids<MessageId>()});
   }
   return read;
 }
@@ -60,10 +73,26 @@ void take_details(EventRecord& record, std::string_view details) {
       record.what = take_read(in);
       break;
     case kKindDeleted:
-      record.what = EventRecord::Deleted{take_ids<MessageId>(in)};
+      record.what = EventRecord::Deleted{in.take_ids<MessageId>()};
       break;
     case kKindGone:
-      record.what = EventRecord::Gone{take_ids<AccountId>(in)};
+      record.what = EventRecord::Gone{in.take_ids<AccountId>()};
+      break;
+    case kKindOfMessage:
+      record.what =
+          EventRecord::OfMessage{MessageId(in.take<std::uint64_t>()), MessageChange{in.take<std::uint8_t>()},
+                                 std::string(in.take_bytes(in.rest().size()))};
+      break;
+    case kKindOfRoom:
+      record.what = EventRecord::OfRoom{RoomId(in.take<std::uint64_t>()),
+                                        MemberChange{in.take<std::uint8_t>()}, in.take_ids<AccountId>()};
+      break;
+    case kKindOfSeat:
+      record.what = SeatChanged{RoomId(in.take<std::uint64_t>()), MessageId(in.take<std::uint64_t>()),
+                                in.take<std::uint8_t>() != 0};
+      break;
+    case kKindOfProfile:
+      record.what = EventRecord::OfProfile{};
       break;
     default:
       throw_damaged("an event of an unknown kind");
@@ -73,61 +102,7 @@ void take_details(EventRecord& record, std::string_view details) {
   }
 }
 
-class Expansion {
- public:
-  Expansion(const EventRecord& record, AccountTable& accounts) : record_(record) {
-    if (const auto row = accounts.find(record.author)) {
-      author_name_ = row->name;
-    }
-  }
-
-  void operator()(const EventRecord::Read& read) {
-    std::vector<MessageId> all;
-    for (const auto& group : read.groups) {
-      all.insert(all.end(), group.ids.begin(), group.ids.end());
-    }
-    std::ranges::sort(all);
-    add({record_.author}, MessagesRead{.message_ids = std::move(all), .reader_name = author_name_});
-    for (const auto& group : read.groups) {
-      if (!group.sender.is_none()) {
-        add({group.sender}, MessagesRead{.message_ids = group.ids, .reader_name = author_name_});
-      }
-    }
-  }
-  void operator()(const EventRecord::Deleted& deleted) {
-    add({record_.author}, MessagesDeleted{.message_ids = deleted.ids});
-  }
-  void operator()(const EventRecord::Gone& gone) {
-    add(gone.told, AccountGone{.account = record_.author, .name = author_name_});
-  }
-  [[nodiscard]] std::vector<SharedEvent> take() { return std::move(events_); }
-
- private:
-  template <class What>
-  void add(std::vector<AccountId> audience, What what) {
-    Event event;
-    event.position = record_.position;
-    event.audience = std::move(audience);
-    event.author = record_.author;
-    if (!record_.request_id.is_none()) {
-      event.request_id = base::to_string(record_.request_id);
-    }
-    event.what = std::move(what);
-    events_.push_back(std::make_shared<const Event>(std::move(event)));
-  }
-
-  const EventRecord& record_;
-  std::string author_name_;
-  std::vector<SharedEvent> events_;
-};
-
 }  // namespace
-
-std::vector<SharedEvent> expand(const EventRecord& record, AccountTable& accounts) {
-  Expansion expansion(record, accounts);
-  std::visit(expansion, record.what);
-  return expansion.take();
-}
 
 EventTable::EventTable(SQLite::Database& db)
     : insert_(db, "INSERT INTO event (position, author, request_id, details) VALUES (?, ?, ?, ?)"),

@@ -1,4 +1,4 @@
-// Private to chat: the events that no message row tells: reads, deletions, accounts gone. Bounded,
+// Private to chat: the events that no message row tells: all but sends. Bounded,
 // replicated, so that the horizon of a replay is the same on every node.
 #pragma once
 
@@ -31,15 +31,24 @@ struct EventRecord {
   struct Gone {
     std::vector<AccountId> told;
   };
+  // These three are shown with what the rows say by then: so no event keeps a text that was deleted.
+  struct OfMessage {
+    MessageId message;
+    MessageChange change{};
+    std::string emoji;
+  };
+  struct OfRoom {
+    RoomId room;
+    MemberChange change{};
+    std::vector<AccountId> accounts;
+  };
+  struct OfProfile {};
 
   Position position;
-  AccountId author;  // reader, deleter, the account that is gone
+  AccountId author;  // who did it, or the account that is gone
   base::RequestId request_id;
-  std::variant<Read, Deleted, Gone> what;
+  std::variant<Read, Deleted, Gone, OfMessage, OfRoom, SeatChanged, OfProfile> what;
 };
-
-// With disjoint audiences.
-[[nodiscard]] std::vector<SharedEvent> expand(const EventRecord& record, AccountTable& accounts);
 
 class EventTable {
  public:

@@ -16,9 +16,15 @@ class LaneMerge {
   LaneMerge(MessageTable& messages, bool newest_first, MessageId from)
       : messages_(messages), newest_first_(newest_first), from_(from) {}
 
-  void add(ConversationId conversation, const std::vector<Lane>& lanes) {
+  void add(ConversationId conversation, const std::vector<Lane>& lanes, MessageId only_above = {}) {
     for (const Lane lane : lanes) {
-      push(conversation, lane, from_);
+      push({newest_first_ ? from_ : std::max(from_, only_above), conversation, lane, only_above});
+    }
+  }
+  // One message by itself.
+  void add(MessageId id) {
+    if (newest_first_ ? id < from_ : id > from_) {
+      heads_.push({.id = id});
     }
   }
   [[nodiscard]] bool empty() const { return heads_.empty(); }
@@ -26,7 +32,9 @@ class LaneMerge {
   MessageId take() {
     const Head head = heads_.top();
     heads_.pop();
-    push(head.conversation, head.lane, head.id);
+    if (!head.conversation.is_none()) {
+      push(head);
+    }
     return head.id;
   }
 
@@ -35,17 +43,20 @@ class LaneMerge {
     MessageId id;
     ConversationId conversation;
     Lane lane = 0;
+    MessageId only_above;
   };
   struct Later {
     bool newest_first;
     bool operator()(const Head& a, const Head& b) const { return newest_first ? a.id < b.id : a.id > b.id; }
   };
 
-  void push(ConversationId conversation, Lane lane, MessageId beyond) {
-    const auto id = newest_first_ ? messages_.last_below(conversation, lane, beyond)
-                                  : messages_.first_above(conversation, lane, beyond);
-    if (id) {
-      heads_.push({.id = *id, .conversation = conversation, .lane = lane});
+  // The one that follows it.
+  void push(Head head) {
+    const auto id = newest_first_ ? messages_.last_below(head.conversation, head.lane, head.id)
+                                  : messages_.first_above(head.conversation, head.lane, head.id);
+    if (id > head.only_above) {
+      head.id = *id;
+      heads_.push(head);
     }
   }
 

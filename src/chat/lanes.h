@@ -15,6 +15,7 @@ inline constexpr Lane kLaneRead = 1;
 inline constexpr Lane kLaneHiddenFromRecipient = 2;
 inline constexpr Lane kLaneHiddenFromSender = 4;
 inline constexpr Lane kLaneFromHigh = 8;  // sent by the member with the higher account id
+inline constexpr Lane kLaneOfRoom = 16;   // its only one: who has read what, the seats say
 
 // The two members of a direct conversation, by account id; the same twice: messages to oneself.
 struct Pair {

@@ -1,4 +1,5 @@
 #include "chat/message_table.h"
+#include "base/limits.h"
 
 namespace parley::chat {
 
@@ -86,6 +87,10 @@ MessageTable::MessageTable(SQLite::Database& db, RowHints& hints)
                   "ORDER BY id DESC LIMIT 1"),
       first_of_(db, "SELECT id FROM message WHERE conversation = ? AND lane = ? ORDER BY id LIMIT ?"),
       count_(db, "SELECT count(*) FROM message WHERE conversation = ? AND lane = ?"),
+      set_body_(db, "UPDATE message SET body = ? WHERE id = ?"),
+      count_unread_(db,
+                    "SELECT sum(sender != ?) FROM (SELECT sender FROM message WHERE conversation = ? AND "
+                    "lane = ? AND id > ? ORDER BY id DESC LIMIT ?)"),
       between_(db,
                "SELECT id, conversation, lane, sender, sent_at_unix_ms, request_id, body FROM message "
                "WHERE id > ? AND id <= ? ORDER BY id LIMIT ?") {}
@@ -122,6 +127,10 @@ void MessageTable::move(const MessagePlace& from, Lane lane) {
   finish_with_hints(run, hints_, {.table = CountedTable::message, .changes = {&change, 1}});
 }
 
+void MessageTable::set_body(MessageId id, const std::string& body) {
+  Run(on_all(set_body_), body, id).finish();
+}
+
 void MessageTable::erase(MessageId id) { Run(on_all(erase_), id).finish(); }
 
 std::optional<MessagePlace> MessageTable::place(MessageId id) {
@@ -156,6 +165,11 @@ std::vector<MessageId> MessageTable::first_of(ConversationId conversation, Lane 
 std::int64_t MessageTable::count(ConversationId conversation, Lane lane) {
   Run run(on_all(count_), conversation, lane);
   return run.step() ? run.integer(0) : 0;
+}
+
+std::uint32_t MessageTable::count_unread(RoomId room, AccountId reader, MessageId after) {
+  Run run(on_all(count_unread_), reader, room, kLaneOfRoom, after, base::kMaxUnreadCounted);
+  return run.step() ? static_cast<std::uint32_t>(run.integer(0)) : 0;
 }
 
 std::vector<MessageRow> MessageTable::between(Position after, Position until, std::size_t limit) {

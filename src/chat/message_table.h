@@ -86,6 +86,7 @@ class MessageTable {
 
   void insert(MessageRow row);
   void move(const MessagePlace& from, Lane lane);
+  void set_body(MessageId id, const std::string& body);
   void erase(MessageId id);
 
   [[nodiscard]] std::optional<MessagePlace> place(MessageId id);
@@ -95,6 +96,8 @@ class MessageTable {
   [[nodiscard]] std::optional<MessageId> last_below(ConversationId conversation, Lane lane, MessageId than);
   [[nodiscard]] std::vector<MessageId> first_of(ConversationId conversation, Lane lane, std::size_t limit);
   [[nodiscard]] std::int64_t count(ConversationId conversation, Lane lane);
+  // Of others, among the newest of a room.
+  [[nodiscard]] std::uint32_t count_unread(RoomId room, AccountId reader, MessageId after);
   // Of everybody, by id: after `after`, up to `until`, at most `limit`.
   [[nodiscard]] std::vector<MessageRow> between(Position after, Position until, std::size_t limit);
 
@@ -115,6 +118,8 @@ class MessageTable {
   Prepared last_below_;
   Prepared first_of_;
   Prepared count_;
+  Prepared set_body_;
+  Prepared count_unread_;
   Prepared between_;
 };
 

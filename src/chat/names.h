@@ -4,6 +4,7 @@
 
 #include <string>
 #include <string_view>
+#include <vector>
 
 namespace parley::chat {
 
@@ -12,5 +13,8 @@ namespace parley::chat {
 
 // Whether an already folded text is a name.
 [[nodiscard]] bool is_name(std::string_view folded);
+
+// The first names after an @, folded: not in an address, a link or `code`. Part of what a log means.
+[[nodiscard]] std::vector<std::string> mentions_in(std::string_view body);
 
 }  // namespace parley::chat

@@ -59,4 +59,20 @@ std::optional<std::string> open_page_token(const PageScope& scope, std::string_v
   return cursor;
 }
 
+std::string token_after(const PageScope& scope, std::uint64_t id) {
+  std::string cursor;
+  base::append_le(cursor, id);
+  return make_page_token(scope, cursor);
+}
+
+std::optional<std::uint64_t> last_of_page(const PageScope& scope, std::string_view token) {
+  if (token.empty()) {
+    return 0;
+  }
+  const auto cursor = open_page_token(scope, token);
+  return cursor && cursor->size() == sizeof(std::uint64_t)
+             ? std::optional(base::read_le<std::uint64_t>(*cursor, 0))
+             : std::nullopt;
+}
+
 }  // namespace parley::chat

@@ -21,4 +21,8 @@ struct PageScope {
 // The cursor. Nothing: not a token of this scope.
 [[nodiscard]] std::optional<std::string> open_page_token(const PageScope& scope, std::string_view token);
 
+// The same where the cursor is an id. 0: there is no token.
+[[nodiscard]] std::string token_after(const PageScope& scope, std::uint64_t id);
+[[nodiscard]] std::optional<std::uint64_t> last_of_page(const PageScope& scope, std::string_view token);
+
 }  // namespace parley::chat

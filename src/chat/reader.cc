@@ -54,6 +54,7 @@ void Reader::end() {
 }
 
 Position Reader::applied() const { return state_->store.row.applied; }
+StateFormat Reader::format() const { return state_->store.format; }
 base::ClusterId Reader::cluster_id() const { return state_->store.row.cluster_id; }
 
 std::optional<TokenKey> Reader::token_key() const {
@@ -76,7 +77,8 @@ base::Result<std::optional<SessionInfo>> Reader::session(const SessionHash& hash
     return SessionInfo{.account = account->id,
                        .account_name = account->name,
                        .is_renewable = session->is_renewable(store.row.stamp.cluster_time_ms),
-                       .was_renewed = session->was_renewed()};
+                       .was_renewed = session->was_renewed(),
+                       .format = store.format};
   });
 }
 

@@ -24,8 +24,9 @@ namespace parley::chat {
 struct SessionInfo {
   AccountId account;
   std::string account_name;
-  bool is_renewable = false;  // RenewSession would extend it
-  bool was_renewed = false;   // so every member of this cluster knew RenewSession
+  bool is_renewable = false;                // RenewSession would extend it
+  bool was_renewed = false;                 // so every member of this cluster knew RenewSession
+  StateFormat format = StateFormat::first;  // of the snapshot
 };
 // For checking a password (outside any snapshot: argon2id takes tens of ms).
 struct Credentials {
@@ -55,6 +56,8 @@ struct MessageQuery {
   bool unread_only = false;
   bool newest_first = false;
   PageRequest page;
+  MessageId beyond;  // where the first page begins
+  bool pinned_only = false;
 };
 struct ConversationRow {
   ConversationId id;
@@ -95,6 +98,7 @@ class Reader {
   [[nodiscard]] Position applied() const;            // of the snapshot
   [[nodiscard]] base::ClusterId cluster_id() const;  // none: not founded yet
   [[nodiscard]] std::optional<TokenKey> token_key() const;
+  [[nodiscard]] StateFormat format() const;
 
   // All below: only between begin() and end(). base::Error for what the caller asked wrongly (page token,
   // glob, nobody there); a StateError of the disk is thrown up as Code::unavailable with reason
@@ -109,6 +113,27 @@ class Reader {
   [[nodiscard]] base::Result<Page<ConversationRow>> conversations(AccountId caller, const PageRequest& page);
   [[nodiscard]] base::Result<UnreadPage> unread_counts(AccountId caller, const PageRequest& page);
   [[nodiscard]] base::Result<std::vector<NodeAddresses>> nodes();
+
+  [[nodiscard]] base::Result<MessageStory> message(AccountId caller, MessageId id);
+  // By its id, or without one by the key of its name.
+  [[nodiscard]] base::Result<RoomView> room(AccountId caller, RoomId id, const std::string& key);
+  [[nodiscard]] base::Result<Page<RoomView>> rooms(AccountId caller, bool joined_only,
+                                                   const PageRequest& page);
+  [[nodiscard]] base::Result<Page<MemberView>> members(AccountId caller, RoomId room,
+                                                       const PageRequest& page);
+  [[nodiscard]] base::Result<std::vector<Profile>> profiles(const std::vector<AccountId>& accounts);
+  [[nodiscard]] base::Result<Page<Profile>> people(std::string_view typed, const PageRequest& page);
+
+  // Whether the caller may see these is for the service to say.
+  [[nodiscard]] base::Result<Registration> registration();
+  [[nodiscard]] base::Result<Standing> standing(AccountId account);
+  [[nodiscard]] base::Result<std::vector<Link>> links();
+  [[nodiscard]] base::Result<Link> link(const LinkHash& hash);
+  [[nodiscard]] base::Result<std::vector<SessionView>> sessions(AccountId account);
+  [[nodiscard]] base::Result<Page<AuditEntry>> audit_log(bool admins_only, const PageRequest& page);
+  // What apply would say now, before a password is hashed in vain. `command`: CreateAccount or ResetPassword.
+  [[nodiscard]] base::Result<Verdict> admission(const Command& command);
+  [[nodiscard]] base::Result<GuessBudget> guess_budget(NameKey name, AccountId account, const Origin& from);
 
   // Rule 5: the remembered result of this command's request_id, if its account or its session hash matches;
   // to be looked up in one snapshot with the failing check of token or password. Rebuilt for the given
@@ -128,6 +153,7 @@ class Reader {
   [[nodiscard]] base::Result<Position> oldest_replayable();
 
  private:
+  friend class SearchIndex;
   struct State;
   explicit Reader(std::unique_ptr<State> state);
   std::unique_ptr<State> state_;

@@ -11,18 +11,12 @@
 namespace parley::chat {
 namespace {
 
-constexpr std::size_t kRowOverheadBytes = 320;
+constexpr std::size_t kRowOverheadBytes = 64;
 
 std::optional<MessageId> last_visible(Store& store, AccountId caller, const MemberRow& member,
                                       MessageId below) {
-  const Pair pair = pair_of(caller, member.peer);
-  std::vector<Lane> lanes = received_lanes(pair, caller, false);
-  if (store.is_alive(member.peer)) {
-    const auto sent = sent_lanes(pair, caller);
-    lanes.insert(lanes.end(), sent.begin(), sent.end());
-  }
   std::optional<MessageId> last;
-  for (const Lane lane : lanes) {
+  for (const Lane lane : lanes_of(store, caller, pair_of(caller, member.peer))) {
     const auto id = store.messages.last_below(member.conversation, lane, below);
     if (id && (!last || *last < *id)) {
       last = id;
@@ -124,7 +118,7 @@ base::Result<Page<ConversationRow>> Reader::conversations(AccountId caller, cons
         return rows;
       }
       rows.items.push_back(to_row(store, caller, candidate.member));
-      size_bytes += kRowOverheadBytes + rows.items.back().last_message.body.size();
+      size_bytes += kRowOverheadBytes + rows.items.back().last_message.size_bytes();
       cursor.below = candidate.last;
     }
     return rows;
@@ -141,14 +135,11 @@ base::Result<UnreadPage> Reader::unread_counts(AccountId caller, const PageReque
     std::string query = "unread";
     base::append_le(query, caller.value());
     const PageScope scope = state_->scope(std::move(query));
-    AccountId after;
-    if (!page.page_token.empty()) {
-      const auto cursor = open_page_token(scope, page.page_token);
-      if (!cursor || cursor->size() != sizeof(std::uint64_t)) {
-        return std::unexpected(bad_page_token());
-      }
-      after = AccountId(base::read_le<std::uint64_t>(*cursor, 0));
+    const auto last = last_of_page(scope, page.page_token);
+    if (!last) {
+      return std::unexpected(bad_page_token());
     }
+    AccountId after(*last);
     UnreadPage counts;
     bool full = false;
     for (const MemberRow& member : store.conversations.of(caller, {}, kMaxMembers)) {  // by the peer's id
@@ -158,9 +149,7 @@ base::Result<UnreadPage> Reader::unread_counts(AccountId caller, const PageReque
         continue;
       }
       if (counts.page.items.size() == static_cast<std::size_t>(*page_size)) {
-        std::string last;
-        base::append_le(last, after.value());
-        counts.page.next_page_token = make_page_token(scope, last);
+        counts.page.next_page_token = token_after(scope, after.value());
         full = true;
         continue;
       }

@@ -14,33 +14,15 @@ constexpr std::size_t kMaxRowsAtOnce = 1'000;
 
 // A message that somebody still sees.
 SharedEvent sent_event(Store& store, const MessageRow& row) {
-  const auto pair = store.conversations.members(row.place.conversation);
-  if (!pair) {
-    throw_damaged("message " + std::to_string(row.place.id.value()) + " has no conversation");
-  }
-  const AccountId recipient = recipient_in(*pair, row.place.lane);
-  const bool recipient_alive = store.is_alive(recipient);
-  std::vector<AccountId> audience;
-  if ((row.place.lane & kLaneHiddenFromSender) == 0 && recipient_alive && store.is_alive(row.sender)) {
-    audience.push_back(row.sender);
-  }
-  if ((row.place.lane & kLaneHiddenFromRecipient) == 0 && recipient_alive && recipient != row.sender) {
-    audience.push_back(recipient);
-  }
-  if (audience.empty()) {
+  Event event;
+  if (!address(event, store, row.place)) {
     return nullptr;
   }
-  Event event;
   event.position = Position(row.place.id.value());
-  event.audience = std::move(audience);
   event.author = row.sender;
   event.request_id = base::to_string(row.request_id);
   event.what = MessageSent{to_message(store, row, AccountId())};
   return std::make_shared<const Event>(std::move(event));
-}
-
-bool is_for(const Event& event, AccountId account) {
-  return std::ranges::find(event.audience, account) != event.audience.end();
 }
 
 // The kept events for one account, in order.
@@ -69,8 +51,8 @@ class RecordsFor {
     at_end_ = records.size() < kMaxRowsAtOnce;
     for (const EventRecord& record : records) {
       read_to_ = record.position;
-      for (SharedEvent& event : expand(record, store_.accounts)) {
-        if (is_for(*event, account_)) {
+      for (SharedEvent& event : expand(record, store_, account_)) {
+        if (event->is_for(account_)) {
           ready_.push_back(std::move(event));
         }
       }
@@ -115,7 +97,7 @@ base::Result<std::optional<Replay>> Reader::events_between(Position after, Posit
     auto record = records.begin();
     const auto expand_up_to = [&](Position position) {
       for (; record != records.end() && record->position <= position; ++record) {
-        std::ranges::move(expand(*record, store.accounts), std::back_inserter(replay.events));
+        std::ranges::move(expand(*record, store), std::back_inserter(replay.events));
       }
     };
     for (const MessageRow& row : messages) {
@@ -145,11 +127,10 @@ base::Result<std::optional<std::vector<SharedEvent>>> Reader::events_after(Accou
     }
     LaneMerge messages(store.messages, false, MessageId(after.value()));
     for (const MemberRow& member : store.conversations.of(account, {}, kMaxMembers)) {
-      const Pair pair = pair_of(account, member.peer);
-      messages.add(member.conversation, received_lanes(pair, account, false));
-      if (store.is_alive(member.peer)) {
-        messages.add(member.conversation, sent_lanes(pair, account));
-      }
+      messages.add(member.conversation, lanes_of(store, account, pair_of(account, member.peer)));
+    }
+    for (const Seat& seat : store.rooms.seats_of(account, {}, kMaxMembers)) {
+      messages.add(seat.room, {kLaneOfRoom}, MessageId(seat.since.value()));
     }
     RecordsFor records(store, account, after);
     std::vector<SharedEvent> found;
@@ -160,7 +141,7 @@ base::Result<std::optional<std::vector<SharedEvent>>> Reader::events_after(Accou
         if (!row) {
           throw_damaged("an index entry without its message");
         }
-        if (auto event = sent_event(store, *row); event && is_for(*event, account)) {
+        if (auto event = sent_event(store, *row); event && event->is_for(account)) {
           found.push_back(std::move(event));
         }
       } else if (record) {

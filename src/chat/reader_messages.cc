@@ -10,7 +10,27 @@
 namespace parley::chat {
 namespace {
 
-constexpr std::size_t kMessageOverheadBytes = 256;  // ids, names, times of one message in an answer
+void add_pinned(LaneMerge& merge, Store& store, AccountId caller, ConversationId conversation) {
+  for (const MessageId id : store.details.pinned_in(conversation)) {
+    if (const auto place = store.messages.place(id); place && sees(store, caller, *place)) {
+      merge.add(id);
+    }
+  }
+}
+
+base::Result<void> add_room(LaneMerge& merge, Store& store, AccountId caller, const MessageQuery& query) {
+  const auto seat = seat_in(store, query.conversation, caller);
+  if (!seat) {
+    return std::unexpected(seat.error() == Verdict::no_such_room ? conversation_not_found()
+                                                                 : error_of(seat.error()));
+  }
+  if (query.pinned_only) {
+    add_pinned(merge, store, caller, seat->room);
+  } else {
+    merge.add(seat->room, {kLaneOfRoom}, query.unread_only ? seat->read_up_to : seat->reads_after);
+  }
+  return {};
+}
 
 // The lanes of a view, or the error of who asks for another's.
 base::Result<void> add_lanes(LaneMerge& merge, Store& store, AccountId caller, const MessageQuery& query) {
@@ -26,7 +46,7 @@ base::Result<void> add_lanes(LaneMerge& merge, Store& store, AccountId caller, c
     conversation = query.conversation;
     pair = store.conversations.members(query.conversation);
     if (!pair || !pair->has(caller)) {
-      return std::unexpected(conversation_not_found());
+      return add_room(merge, store, caller, query);
     }
   } else {
     const auto peer = store.accounts.find_alive(fold_name(query.peer));
@@ -36,11 +56,11 @@ base::Result<void> add_lanes(LaneMerge& merge, Store& store, AccountId caller, c
     pair = pair_of(caller, peer->id);
     conversation = store.conversations.find(*pair);
   }
-  if (conversation) {
-    merge.add(*conversation, received_lanes(*pair, caller, query.unread_only));
-    if (!query.unread_only && store.is_alive(pair->peer_of(caller))) {
-      merge.add(*conversation, sent_lanes(*pair, caller));
-    }
+  if (conversation && query.pinned_only) {
+    add_pinned(merge, store, caller, *conversation);
+  } else if (conversation) {
+    merge.add(*conversation,
+              query.unread_only ? received_lanes(*pair, caller, true) : lanes_of(store, caller, *pair));
   }
   return {};
 }
@@ -54,7 +74,7 @@ std::string scope_of(Store& store, AccountId caller, const MessageQuery& query) 
   // A name that was registered again is another peer.
   const auto peer = store.accounts.find_alive(fold_name(query.peer));
   base::append_le(text, peer ? peer->id.value() : 0);
-  return text;
+  return text + (query.pinned_only ? "pinned" : "");
 }
 
 Page<Message> take_page(Store& store, LaneMerge& merge, AccountId caller, std::size_t page_size,
@@ -64,17 +84,15 @@ Page<Message> take_page(Store& store, LaneMerge& merge, AccountId caller, std::s
   while (!merge.empty()) {
     const bool full = page.items.size() == page_size || size_bytes >= base::kMaxPageBytes;
     if (full) {
-      std::string cursor;
-      base::append_le(cursor, page.items.back().id.value());
-      page.next_page_token = make_page_token(scope, cursor);
+      page.next_page_token = token_after(scope, page.items.back().id.value());
       return page;
     }
     auto row = store.messages.find(merge.take());
     if (!row) {
       throw_damaged("an index entry without its message");
     }
-    size_bytes += kMessageOverheadBytes + row->body.size();
     page.items.push_back(to_message(store, *std::move(row), caller));
+    size_bytes += page.items.back().size_bytes();
   }
   return page;
 }
@@ -92,19 +110,37 @@ base::Result<Page<Message>> Reader::messages(AccountId caller, const MessageQuer
       return std::unexpected(page_size.error());
     }
     const PageScope scope = state_->scope(scope_of(store, caller, query));
-    MessageId from = query.newest_first ? kLastMessageId : MessageId();
-    if (!query.page.page_token.empty()) {
-      const auto cursor = open_page_token(scope, query.page.page_token);
-      if (!cursor || cursor->size() != sizeof(std::uint64_t)) {
-        return std::unexpected(bad_page_token());
-      }
-      from = MessageId(base::read_le<std::uint64_t>(*cursor, 0));
+    const auto last = last_of_page(scope, query.page.page_token);
+    if (!last) {
+      return std::unexpected(bad_page_token());
     }
-    LaneMerge merge(store.messages, query.newest_first, from);
+    const MessageId from = *last != 0 ? MessageId(*last) : query.beyond;
+    LaneMerge merge(store.messages, query.newest_first,
+                    query.newest_first && from.is_none() ? kLastMessageId : from);
     if (auto added = add_lanes(merge, store, caller, query); !added) {
       return std::unexpected(std::move(added.error()));
     }
     return take_page(store, merge, caller, static_cast<std::size_t>(*page_size), scope);
+  });
+}
+
+base::Result<MessageStory> Reader::message(AccountId caller, MessageId id) {
+  return state_->query([&]() -> base::Result<MessageStory> {
+    Store& store = state_->store;
+    const auto row = store.messages.find(id);
+    if (!row || !sees(store, caller, row->place)) {
+      return std::unexpected(error_of(Verdict::no_such_message));
+    }
+    MessageStory story{to_message(store, *row, caller), store.details.earlier_texts(id)};
+    for (const Seat& seat : store.rooms.seats_in(row->place.conversation, {}, kMaxMembers)) {
+      // For who came later it was never unread.
+      const bool has_read =
+          seat.since.value() < id.value() && seat.read_up_to >= id && seat.account != row->sender;
+      if (has_read && ++story.read_by_count <= base::kMaxNamesShown) {
+        story.read_by.push_back(store.name_of(seat.account));
+      }
+    }
+    return story;
   });
 }
 

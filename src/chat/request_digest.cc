@@ -9,59 +9,66 @@
 #include "base/ensure.h"
 #include "base/little_endian.h"
 #include "chat/bytes.h"
+#include "chat/command_fields.h"
 
 namespace parley::chat {
 namespace {
 
-void put_text(std::string& form, std::string_view text) {
-  base::append_le(form, static_cast<std::uint32_t>(text.size()));
-  form.append(text);
-}
-
 struct CanonicalForm {
   std::string form;
 
-  void kind(std::uint8_t number) { form.push_back(static_cast<char>(number)); }
-  void operator()(const CreateAccount& c) {
-    kind(1);
-    put_text(form, c.name);
+  // What is asked, not by whom or from where.
+  template <class T>
+  void add(const T& value) {
+    if constexpr (Is<T, RequestKey> || std::convertible_to<T, std::optional<Authority>> ||
+                  std::convertible_to<T, std::optional<Origin>>) {
+      return;
+    } else if constexpr (IsOptional<T>) {
+      form.push_back(value ? '1' : '0');
+      if (value) {
+        add(*value);
+      }
+    } else if constexpr (HasFields<T>) {
+      for_each_field(value, [&](const auto& field) { add(field); });
+    } else if constexpr (IsList<T>) {
+      append_ids(form, value);
+    } else if constexpr (IsId<T>) {
+      base::append_le(form, value.value());
+    } else if constexpr (IsBytes<T>) {
+      form.append(value.bytes.begin(), value.bytes.end());
+    } else if constexpr (Is<T, std::string>) {
+      base::append_le(form, static_cast<std::uint32_t>(value.size()));
+      form.append(value);
+    } else {
+      base::append_le(form, static_cast<std::uint64_t>(value));
+    }
   }
-  void operator()(const LogIn& c) {
-    kind(2);
-    base::append_le(form, c.account.value());
+  // Passwords and tokens differ from attempt to attempt.
+  void add(const CreateAccount& c) { add(c.name); }
+  void add(const LogIn& c) { add(c.account); }
+  void add(const ChangePassword&) {}
+  void add(const DeleteAccount&) {}
+  void add(const ResetPassword& c) { add(c.link); }
+  // A plain one has the digest that nodes of the first format give it.
+  void add(const SendMessage& c) {
+    add(c.recipient);
+    add(c.recipient_id);
+    add(c.body);
+    if (!c.is_plain()) {
+      add(c.room);
+      add(c.reply_to);
+    }
   }
-  void operator()(const LogOut&) { kind(3); }
-  void operator()(const ChangePassword&) { kind(4); }
-  void operator()(const DeleteAccount&) { kind(5); }
-  void operator()(const SendMessage& c) {
-    kind(6);
-    put_text(form, c.recipient);
-    base::append_le(form, c.recipient_id.value());
-    put_text(form, c.body);
-  }
-  void operator()(const MarkRead& c) {
-    kind(7);
-    append_ids(form, c.message_ids);
-  }
-  void operator()(const DeleteMessages& c) {
-    kind(8);
-    append_ids(form, c.message_ids);
-  }
-  void operator()(const Sweep&) {}
-  void operator()(const Tick&) {}
-  void operator()(const AnnounceNode&) {}
-  void operator()(const RenewSession&) {}
-  void operator()(const CompareStates&) {}
 };
 
 }  // namespace
 
 std::uint64_t content_digest(const Command& command) {
-  CanonicalForm canonical;
-  std::visit(canonical, command);
-  if (canonical.form.empty()) {
+  if (request_key(command) == nullptr) {
     return 0;
   }
+  CanonicalForm canonical{std::string(1, static_cast<char>(command.index() + 1))};
+  std::visit([&canonical](const auto& c) { canonical.add(c); }, command);
   std::array<char, crypto_generichash_BYTES_MIN> digest{};
   const int failed = crypto_generichash(reinterpret_cast<unsigned char*>(digest.data()), digest.size(),
                                         reinterpret_cast<const unsigned char*>(canonical.form.data()),

@@ -10,9 +10,8 @@
 namespace parley::chat {
 
 // 0 for the commands that carry no request key. The canonical form, each field little-endian or preceded by
-// its length in 4 bytes: the kind (the command's number in command.proto, 1 byte), then
-//   CreateAccount: name · LogIn: account · SendMessage: recipient, recipient_id, body
-//   MarkRead, DeleteMessages: the ids in the order of the request · the others: nothing
+// its length in 4 bytes: the kind (the command's number in command.proto, 1 byte), then its fields
+// (command_fields.h) but for request, authority, origin and what comes of a password.
 [[nodiscard]] std::uint64_t content_digest(const Command& command);
 
 }  // namespace parley::chat

@@ -1,5 +1,7 @@
 #include "chat/result.h"
 
+#include <algorithm>
+#include <array>
 #include "base/ensure.h"
 #include "chat/errors.h"
 
@@ -24,20 +26,68 @@ Error outside_window(bool is_forgotten) {
   return error;
 }
 
-Error base_error(Verdict verdict) {
+struct VerdictWords {
+  Verdict verdict;
+  Code code;
+  const char* reason;
+  const char* field;
+  const char* message;
+};
+constexpr auto kVerdictWords = std::to_array<VerdictWords>({
+    {Verdict::name_taken, Code::already_exists, "NAME_TAKEN", "name", "This name is taken."},
+    {Verdict::no_such_messages, Code::not_found, "MESSAGES_NOT_FOUND", "message_ids",
+     "You have none of these messages."},
+    {Verdict::too_many_guesses, Code::resource_exhausted, "TOO_MANY_GUESSES", "password",
+     "Too many wrong passwords. Try again in 15 minutes."},
+    {Verdict::invitation_needed, Code::permission_denied, "INVITATION_NEEDED", "invitation",
+     "New accounts need an invitation. Ask an admin for a link."},
+    {Verdict::registration_closed, Code::permission_denied, "REGISTRATION_CLOSED", "",
+     "Registration is closed: this chat takes no new accounts until an admin changes that."},
+    {Verdict::no_such_link, Code::not_found, "LINK_NOT_FOUND", "",
+     "This link is used up, expired, revoked or incomplete. An admin can make a new one."},
+    {Verdict::account_disabled, Code::permission_denied, "ACCOUNT_DISABLED", "",
+     "This account is disabled. An admin can enable it again."},
+    {Verdict::not_admin, Code::permission_denied, "NOT_ADMIN", "", "Only an admin may do this."},
+    {Verdict::no_such_session, Code::not_found, "SESSION_NOT_FOUND", "session_id",
+     "There is no such session; it may have ended."},
+    {Verdict::own_standing, Code::failed_precondition, "OWN_STANDING", "name",
+     "You cannot do this to your own account. Another admin can."},
+    {Verdict::too_many_links, Code::failed_precondition, "TOO_MANY_LINKS", "",
+     "200 links are open, which is the limit. Revoke some."},
+    {Verdict::no_such_room, Code::not_found, "ROOM_NOT_FOUND", "room_id", "Room does not exist."},
+    {Verdict::room_name_taken, Code::already_exists, "ROOM_NAME_TAKEN", "name",
+     "There is a room of this name already."},
+    {Verdict::not_in_room, Code::permission_denied, "NOT_IN_ROOM", "",
+     "You are not in this room. Join it first."},
+    {Verdict::not_owner, Code::permission_denied, "NOT_OWNER", "", "Only an owner of the room may do this."},
+    {Verdict::no_such_member, Code::not_found, "MEMBER_NOT_FOUND", "account_ids",
+     "Somebody whom you named is not in this room."},
+    {Verdict::room_archived, Code::failed_precondition, "ROOM_ARCHIVED", "",
+     "This room is archived. An owner can bring it back."},
+    {Verdict::too_many_seats, Code::failed_precondition, "TOO_MANY_MEMBERS", "",
+     "A room has at most 10,000 members, and a person at most 1,000 rooms."},
+    {Verdict::last_owner, Code::failed_precondition, "LAST_OWNER", "",
+     "A room needs an owner. Make somebody else one first."},
+    {Verdict::no_such_message, Code::not_found, "MESSAGE_NOT_FOUND", "message_id",
+     "You have no such message, or it was deleted."},
+    {Verdict::not_author, Code::permission_denied, "NOT_AUTHOR", "", "Only its author may change a message."},
+    {Verdict::too_late, Code::failed_precondition, "TOO_LATE", "", "A message can be changed for 24 hours."},
+    {Verdict::too_many_edits, Code::failed_precondition, "TOO_MANY_EDITS", "",
+     "A message can be edited 20 times."},
+    {Verdict::too_many_reactions, Code::failed_precondition, "TOO_MANY_REACTIONS", "",
+     "A message takes 400 reactions, of 20 kinds."},
+    {Verdict::too_many_pins, Code::failed_precondition, "TOO_MANY_PINS", "",
+     "50 messages are pinned here, which is the limit."},
+});
+
+}  // namespace
+
+Error error_of(Verdict verdict) {
   switch (verdict) {
-    case Verdict::name_taken: {
-      Error error = base::refused(Code::already_exists, "NAME_TAKEN", "This name is taken.");
-      error.field = "name";
-      return error;
-    }
+    case Verdict::no_such_account:
+      return account_not_found();
     case Verdict::no_such_recipient:
       return recipient_not_found();
-    case Verdict::no_such_messages: {
-      Error error = base::refused(Code::not_found, "MESSAGES_NOT_FOUND", "You have none of these messages.");
-      error.field = "message_ids";
-      return error;
-    }
     case Verdict::session_ended:
       return session_ended();
     case Verdict::password_changed:
@@ -49,34 +99,32 @@ Error base_error(Verdict verdict) {
       return outside_window(true);
     case Verdict::request_id_ahead:
       return outside_window(false);
-    case Verdict::done:
+    default:
       break;
   }
-  base::stop_process("a verdict of done has no error");
+  const auto* const words = std::ranges::find(kVerdictWords, verdict, &VerdictWords::verdict);
+  base::ensure(words != kVerdictWords.end(), "every verdict but done has its words");
+  Error error = base::refused(words->code, words->reason, words->message);
+  error.field = words->field;
+  return error;
 }
-
-}  // namespace
 
 bool is_final(Verdict verdict) {
   switch (verdict) {
-    case Verdict::done:
-    case Verdict::name_taken:
-    case Verdict::no_such_recipient:
-    case Verdict::no_such_messages:
-    case Verdict::request_id_forgotten:
-      return true;
     case Verdict::session_ended:
     case Verdict::password_changed:
     case Verdict::request_id_reused:
     case Verdict::request_id_ahead:
     case Verdict::created_before:
+    case Verdict::too_many_guesses:
       return false;
+    default:
+      return true;
   }
-  return false;
 }
 
 Error to_error(const CommandResult& result) {
-  Error error = base_error(result.verdict);
+  Error error = error_of(result.verdict);
   if (is_final(result.verdict)) {
     error.position = result.position;
   }

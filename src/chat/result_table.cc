@@ -98,6 +98,9 @@ ResultOwner owner_of(const Command& command) {
   if (const auto* log_in = std::get_if<LogIn>(&command)) {
     return {static_cast<std::int64_t>(log_in->account.value())};
   }
+  if (const auto* reset = std::get_if<ResetPassword>(&command)) {
+    return {hash_of_name({reset->link.bytes.begin(), reset->link.bytes.end()})};
+  }
   const Authority* who = authority(command);
   return {who != nullptr ? static_cast<std::int64_t>(who->account.value()) : 0};
 }
@@ -118,7 +121,8 @@ std::string details_of(const Command& command, const CommandResult& result) {
   if (result.verdict != Verdict::done) {
     return details;
   }
-  if (std::holds_alternative<CreateAccount>(command) || std::holds_alternative<LogIn>(command)) {
+  if (std::holds_alternative<CreateAccount>(command) || std::holds_alternative<LogIn>(command) ||
+      std::holds_alternative<MakeLink>(command)) {
     base::append_le(details, as_unsigned(result.session_expires_at_unix_ms - base::kSessionLifetime_ms));
   } else if (std::holds_alternative<SendMessage>(command)) {
     details.reserve(3 * sizeof(std::uint64_t));
@@ -148,7 +152,9 @@ CommandResult rebuild(const Command& command, const StoredResult& stored, Accoun
     if (stored.session != mark_of(command)) {
       result.verdict = Verdict::created_before;
     }
-  } else if (std::holds_alternative<LogIn>(command)) {
+  } else if (std::holds_alternative<ResetPassword>(command)) {
+    result.account = {};
+  } else if (std::holds_alternative<LogIn>(command) || std::holds_alternative<MakeLink>(command)) {
     rebuild_account(result, stored, accounts);
   } else if (const auto* send = std::get_if<SendMessage>(&command)) {
     rebuild_message(result, *send, stored, accounts);

@@ -17,7 +17,7 @@
 
 namespace parley::chat {
 
-// Whom a request_id belongs to: an account, or, where there is none yet, a name.
+// Whom a request_id belongs to: an account, or, where there is none, a name, a link, or the operator (0).
 struct ResultOwner {
   std::int64_t key = 0;  // the account's id, or the hash of a name with its sign bit set
   bool operator==(const ResultOwner&) const = default;

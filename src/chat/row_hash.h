@@ -28,6 +28,20 @@ enum class CountedTable : std::uint8_t {
   event = 7,
   deletion = 8,
   node = 9,
+  setting = 10,
+  standing = 11,
+  link = 12,
+  device = 13,
+  audit = 14,
+  guess = 15,
+  room = 16,
+  seat = 17,
+  mention = 18,
+  detail = 19,
+  earlier_text = 20,
+  reaction = 21,
+  profile = 22,
+  home = 23,
 };
 
 class RowHash {

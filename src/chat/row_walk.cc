@@ -16,7 +16,7 @@ struct WalkedTable {
 };
 
 // By number; `state` is one row, which is in memory.
-constexpr std::array<WalkedTable, 10> kWalkedTables = {{
+constexpr std::array<WalkedTable, 24> kWalkedTables = {{
     {"state", 0, ""},
     {"account", 1, "SELECT * FROM account WHERE id > ? ORDER BY id LIMIT ?"},
     {"session", 1, "SELECT * FROM session WHERE position > ? ORDER BY position LIMIT ?"},
@@ -30,8 +30,26 @@ constexpr std::array<WalkedTable, 10> kWalkedTables = {{
     {"event", 1, "SELECT * FROM event WHERE position > ? ORDER BY position LIMIT ?"},
     {"deletion", 1, "SELECT * FROM deletion WHERE account > ? ORDER BY account LIMIT ?"},
     {"node", 1, "SELECT * FROM node WHERE id > ? ORDER BY id LIMIT ?"},
+    {"setting", 1, "SELECT * FROM setting WHERE id > ? ORDER BY id LIMIT ?"},
+    {"standing", 1, "SELECT * FROM standing WHERE account > ? ORDER BY account LIMIT ?"},
+    {"link", 1, "SELECT * FROM link WHERE id > ? ORDER BY id LIMIT ?"},
+    {"device", 1, "SELECT * FROM device WHERE session > ? ORDER BY session LIMIT ?"},
+    {"audit", 1, "SELECT * FROM audit WHERE position > ? ORDER BY position LIMIT ?"},
+    {"guess", 1, "SELECT * FROM guess WHERE position > ? ORDER BY position LIMIT ?"},
+    {"room", 1, "SELECT * FROM room WHERE id > ? ORDER BY id LIMIT ?"},
+    {"seat", 2, "SELECT * FROM seat WHERE (room, account) > (?, ?) ORDER BY room, account LIMIT ?"},
+    {"mention", 3,
+     "SELECT * FROM mention WHERE (room, account, message) > (?, ?, ?) ORDER BY room, account, message LIMIT "
+     "?"},
+    {"detail", 1, "SELECT * FROM detail WHERE message > ? ORDER BY message LIMIT ?"},
+    {"earlier_text", 1, "SELECT * FROM earlier_text WHERE position > ? ORDER BY position LIMIT ?"},
+    {"reaction", 2,
+     "SELECT * FROM reaction WHERE (message, position) > (?, ?) ORDER BY message, position LIMIT ?"},
+    {"profile", 1, "SELECT * FROM profile WHERE account > ? ORDER BY account LIMIT ?"},
+    {"home", 2, "SELECT * FROM home WHERE (account, position) > (?, ?) ORDER BY account, position LIMIT ?"},
 }};
 constexpr auto kFirstTable = CountedTable::account;
+constexpr auto kLastOfFirstFormat = CountedTable::node;
 constexpr auto kEnd = static_cast<CountedTable>(kWalkedTables.size());
 
 std::size_t number_of(CountedTable table) { return static_cast<std::size_t>(table); }
@@ -88,7 +106,9 @@ void RowWalk::begin_table(CountedTable table) {
 
 bool RowWalk::step(int max_rows) {
   while (at_ != kEnd && max_rows > 0) {
-    const int counted = count_rows(max_rows);
+    const bool is_there = at_ <= kLastOfFirstFormat || next_rows_ ||
+                          db_.tableExists(std::string(kWalkedTables[number_of(at_)].name));
+    const int counted = is_there ? count_rows(max_rows) : 0;
     if (counted < max_rows) {
       begin_table(static_cast<CountedTable>(number_of(at_) + 1));
     }

@@ -3,6 +3,7 @@
 #include <SQLiteCpp/Transaction.h>
 #include <sqlite3.h>
 
+#include <array>
 #include <string>
 
 namespace parley::chat {
@@ -114,6 +115,132 @@ ALTER TABLE state ADD COLUMN hash INTEGER NOT NULL DEFAULT 0;
 ALTER TABLE state ADD COLUMN hash_position INTEGER NOT NULL DEFAULT 0;
 )sql";
 
+constexpr const char* kAccessTables = R"sql(
+CREATE TABLE setting (id INTEGER PRIMARY KEY, value INTEGER NOT NULL) STRICT;
+
+CREATE TABLE standing (account INTEGER PRIMARY KEY, standing INTEGER NOT NULL) STRICT;
+INSERT INTO standing SELECT id, 2 FROM account WHERE alive = 1 ORDER BY id LIMIT 1;  -- the first admin
+
+CREATE TABLE link (
+  id INTEGER PRIMARY KEY,
+  resets INTEGER NOT NULL,
+  creator INTEGER NOT NULL,
+  expires_ms INTEGER NOT NULL,
+  expires_at_unix_ms INTEGER NOT NULL,
+  uses_left INTEGER NOT NULL,
+  hash BLOB NOT NULL
+) STRICT;
+
+CREATE TABLE device (
+  session BLOB PRIMARY KEY,
+  at_unix_ms INTEGER NOT NULL,
+  address TEXT NOT NULL,
+  name TEXT NOT NULL
+) STRICT, WITHOUT ROWID;
+
+CREATE TABLE audit (
+  position INTEGER PRIMARY KEY,
+  shelf INTEGER NOT NULL,
+  serial INTEGER NOT NULL,
+  at_unix_ms INTEGER NOT NULL,
+  action INTEGER NOT NULL,
+  actor INTEGER NOT NULL,
+  subject INTEGER NOT NULL,
+  link INTEGER NOT NULL,
+  address TEXT NOT NULL,
+  device TEXT NOT NULL
+) STRICT;
+CREATE INDEX audit_by_shelf ON audit (shelf);
+
+CREATE TABLE home (
+  account INTEGER NOT NULL,
+  position INTEGER NOT NULL,
+  network TEXT NOT NULL,
+  PRIMARY KEY (account, position)
+) STRICT, WITHOUT ROWID;
+
+CREATE TABLE guess (
+  position INTEGER PRIMARY KEY,
+  expires_ms INTEGER NOT NULL,
+  name INTEGER NOT NULL,
+  network TEXT NOT NULL
+) STRICT;
+CREATE INDEX guess_by_name ON guess (name);
+CREATE INDEX guess_by_network ON guess (network);
+)sql";
+
+constexpr const char* kRoomTables = R"sql(
+CREATE TABLE room (
+  id INTEGER PRIMARY KEY,
+  name TEXT NOT NULL,
+  topic TEXT NOT NULL,
+  by_invitation INTEGER NOT NULL,
+  hides_past INTEGER NOT NULL,
+  archived INTEGER NOT NULL,
+  members INTEGER NOT NULL,
+  key TEXT NOT NULL
+) STRICT;
+CREATE INDEX room_by_key ON room (key);
+
+CREATE TABLE seat (
+  room INTEGER NOT NULL,
+  account INTEGER NOT NULL,
+  since INTEGER NOT NULL,
+  reads_after INTEGER NOT NULL,
+  read_up_to INTEGER NOT NULL,
+  owner INTEGER NOT NULL,
+  muted INTEGER NOT NULL,
+  PRIMARY KEY (room, account)
+) STRICT, WITHOUT ROWID;
+CREATE INDEX seat_by_account ON seat (account);
+CREATE INDEX seat_by_rank ON seat (room, owner DESC, since);
+
+CREATE TABLE mention (
+  room INTEGER NOT NULL,
+  account INTEGER NOT NULL,
+  message INTEGER NOT NULL,
+  sender INTEGER NOT NULL,
+  PRIMARY KEY (room, account, message)
+) STRICT, WITHOUT ROWID;
+
+CREATE TABLE detail (
+  message INTEGER PRIMARY KEY,
+  version INTEGER NOT NULL,
+  reply_to INTEGER NOT NULL,
+  edited_at_unix_ms INTEGER NOT NULL,
+  retracted INTEGER NOT NULL,
+  pinned_in INTEGER NOT NULL,
+  mentioned BLOB NOT NULL
+) STRICT;
+CREATE INDEX detail_by_pin ON detail (pinned_in) WHERE pinned_in != 0;
+
+CREATE TABLE earlier_text (
+  position INTEGER PRIMARY KEY,
+  message INTEGER NOT NULL,
+  written_at_unix_ms INTEGER NOT NULL,
+  body TEXT NOT NULL
+) STRICT;
+CREATE INDEX earlier_text_by_message ON earlier_text (message);
+
+CREATE TABLE reaction (
+  message INTEGER NOT NULL,
+  position INTEGER NOT NULL,
+  account INTEGER NOT NULL,
+  emoji TEXT NOT NULL,
+  PRIMARY KEY (message, position)
+) STRICT, WITHOUT ROWID;
+
+CREATE TABLE profile (
+  account INTEGER PRIMARY KEY,
+  display_name TEXT NOT NULL,
+  key TEXT NOT NULL,
+  about TEXT NOT NULL
+) STRICT;
+)sql";
+
+// What each format adds to the one before.
+constexpr std::array<const char*, kStateFormat> kFormatSteps = {kTables, kAccessTables, kRoomTables};
+
 int pragma_of(SQLite::Database& db, const char* pragma) { return db.execAndGet(pragma).getInt(); }
 
 void check_format(int format) {
@@ -156,8 +283,15 @@ void prepare_schema(SQLite::Database& db) {
   db.exec(kTables);
   db.exec(kHashColumns);
   db.exec("PRAGMA application_id = " + std::to_string(kApplicationId));
-  db.exec("PRAGMA user_version = " + std::to_string(kStateFormat));
+  db.exec("PRAGMA user_version = 1");
   transaction.commit();
+}
+
+void raise_format(SQLite::Database& db, StateFormat from, StateFormat to) {
+  for (auto step = static_cast<std::size_t>(from); step < static_cast<std::size_t>(to); ++step) {
+    db.exec(kFormatSteps.at(step));
+  }
+  db.exec("PRAGMA user_version = " + std::to_string(static_cast<int>(to)));
 }
 
 void require_schema(SQLite::Database& db) {

@@ -5,11 +5,14 @@
 
 namespace parley::chat {
 
-inline constexpr int kStateFormat = 1;
+inline constexpr int kStateFormat = static_cast<int>(StateFormat::rooms);
 
-// Makes the tables of an empty file, and brings those of an older release up to date. Throws StateFailure for
-// a newer format or another program's file.
+// Makes the tables of the first format in an empty file. Throws StateFailure for a newer format or another
+// program's file.
 void prepare_schema(SQLite::Database& db);
+
+// Inside the transaction of the command that needs it.
+void raise_format(SQLite::Database& db, StateFormat from, StateFormat to);
 
 // For a reader: throws unless the file holds a state of this format.
 void require_schema(SQLite::Database& db);

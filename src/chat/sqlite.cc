@@ -174,6 +174,15 @@ std::unique_ptr<SQLite::Database> open_new_for_copy(const StateOptions& options)
   return db;
 }
 
+std::unique_ptr<SQLite::Database> open_for_one(const std::string& path) {
+  make_private(path);
+  auto db = std::make_unique<SQLite::Database>(path, kOneThread | SQLite::OPEN_READWRITE);
+  db->exec("PRAGMA locking_mode = EXCLUSIVE");
+  configure(*db);
+  db->exec("PRAGMA cache_size = -4096; PRAGMA synchronous = NORMAL; PRAGMA journal_mode = WAL");
+  return db;
+}
+
 void remove_file(const StateOptions& options) {
   if (sqlite3_vfs* const vfs = vfs_of(options); vfs != nullptr) {
     (void)vfs->xDelete(vfs, options.path.c_str(), 0);

@@ -45,6 +45,8 @@ struct Failure {
 // A new file that is worth nothing until it is complete: no journal, nothing synced. Throws where there is
 // one.
 [[nodiscard]] std::unique_ptr<SQLite::Database> open_new_for_copy(const StateOptions& options);
+// Not a state: a file of one connection, which has nothing beside it but its WAL.
+[[nodiscard]] std::unique_ptr<SQLite::Database> open_for_one(const std::string& path);
 // No error if it cannot be removed, or is not there.
 void remove_file(const StateOptions& options);
 
@@ -122,6 +124,12 @@ class Run {
   template <class Tag, class Rep>
   void bind(int index, base::StrongId<Tag, Rep> id) {
     statement_.bind(index, static_cast<std::int64_t>(id.value()));
+  }
+  void bind(int index, std::uint32_t value) { statement_.bind(index, value); }
+  template <class Choice>
+    requires std::is_enum_v<Choice>
+  void bind(int index, Choice value) {
+    statement_.bind(index, static_cast<int>(value));
   }
   void bind(int index, const std::string& text) { statement_.bindNoCopy(index, text); }
   void bind(int index, Blob blob) {

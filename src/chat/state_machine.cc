@@ -346,6 +346,9 @@ StateResult<Applied> StateMachine::apply(Position position, const Stamp& stamp, 
   }
   return state_->guarded([&] {
     state_->advance(position, &stamp);
+    if (const StateFormat needed = format_of(*decoded); needed > state_->store.format) {
+      raise_format(*state_->db, std::exchange(state_->store.format, needed), needed);
+    }
     Turn turn(state_->store, state_->limits, position);
     Applied applied{.result = turn.run(*decoded), .events = turn.take_events()};
     if (std::holds_alternative<CompareStates>(*decoded)) {

@@ -17,6 +17,7 @@ StateRowTable::StateRowTable(SQLite::Database& db)
             "SELECT applied, cluster_time_ms, wall_unix_ms, cluster_id, seed, forgotten_request, results, "
             "events, events_bytes, last_dropped_event FROM state WHERE id = 0"),
       load_hash_(db, "SELECT hash_version, hash, hash_position FROM state WHERE id = 0"),
+      load_format_(db, "PRAGMA user_version"),
       store_(db,
              "UPDATE state SET applied = ?, cluster_time_ms = ?, wall_unix_ms = ?, cluster_id = ?, seed = ?, "
              "forgotten_request = ?, results = ?, events = ?, events_bytes = ?, last_dropped_event = ?, "
@@ -47,6 +48,11 @@ StateRow StateRowTable::load() {
   row.events_bytes = run.integer(8);
   row.last_dropped_event = run.id<Position>(9);
   return row;
+}
+
+StateFormat StateRowTable::load_format() {
+  Run run(load_format_);
+  return run.step() ? static_cast<StateFormat>(run.integer(0)) : StateFormat::first;
 }
 
 StoredHash StateRowTable::load_hash() {

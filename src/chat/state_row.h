@@ -42,12 +42,14 @@ class StateRowTable {
   explicit StateRowTable(SQLite::Database& db);
   [[nodiscard]] StateRow load();
   [[nodiscard]] StoredHash load_hash();
+  [[nodiscard]] StateFormat load_format();
   // No hash: version 0.
   void store(const StateRow& row, const StateHash& hash);
 
  private:
   Prepared load_;
   Prepared load_hash_;
+  Prepared load_format_;
   Prepared store_;
 };
 

@@ -4,34 +4,15 @@
 #include <utility>
 
 namespace parley::chat {
-namespace {
 
-std::string name_of(Store& store, AccountId id) {
-  auto row = store.accounts.find(id);
-  return row ? std::move(row->name) : std::string();
+std::string Store::name_of(AccountId id) {
+  auto account = accounts.find(id);
+  return account ? std::move(account->name) : std::string();
 }
 
-}  // namespace
-
-Message to_message(Store& store, MessageRow row, AccountId viewer) {
-  const auto pair = store.conversations.members(row.place.conversation);
-  if (!pair) {
-    throw_damaged("message " + std::to_string(row.place.id.value()) + " has no conversation");
-  }
-  Message message;
-  message.id = row.place.id;
-  message.conversation = row.place.conversation;
-  message.sender = row.sender;
-  message.recipient = recipient_in(*pair, row.place.lane);
-  message.sender_name = name_of(store, message.sender);
-  message.recipient_name = name_of(store, message.recipient);
-  message.body = std::move(row.body);
-  message.sent_at_unix_ms = row.sent_at_unix_ms;
-  message.read = (row.place.lane & kLaneRead) != 0;
-  if (viewer.is_none() || viewer == row.sender) {
-    message.request_id = base::to_string(row.request_id);
-  }
-  return message;
+std::optional<AccountRow> Store::find(const Whom& whom) {
+  auto account = accounts.find_alive(whom.name);
+  return account && (whom.id.is_none() || whom.id == account->id) ? account : std::nullopt;
 }
 
 std::int64_t server_time_unix_ms(const StateRow& row) {

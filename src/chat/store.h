@@ -5,12 +5,14 @@
 #include <cstddef>
 #include <cstdint>
 
+#include "chat/access_tables.h"
 #include "chat/account_table.h"
 #include "chat/event_table.h"
 #include "chat/format_limits.h"
 #include "chat/message_table.h"
 #include "chat/node_table.h"
 #include "chat/result_table.h"
+#include "chat/room_tables.h"
 #include "chat/row_hash.h"
 #include "chat/session_table.h"
 #include "chat/sqlite.h"
@@ -27,7 +29,13 @@ struct Store {
         messages(db, hints),
         results(db, hints),
         events(db),
-        nodes(db) {}
+        nodes(db),
+        access(db, format),
+        audit(db, format),
+        guesses(db, format),
+        rooms(db, format, cache_limit),
+        details(db, format),
+        profiles(db, format) {}
 
   // After a rollback, and when a reader's snapshot changes: what was derived is rebuilt from the database.
   void reload() {
@@ -36,7 +44,12 @@ struct Store {
     conversations.forget_cached();
     messages.forget_cached();
     results.forget_cached();
+    access.forget_cached();
+    guesses.forget_cached();
+    rooms.forget_cached();
+    details.forget_cached();
     row = state_rows.load();
+    format = state_rows.load_format();
   }
 
   // chat/rows_behind.h
@@ -51,6 +64,14 @@ struct Store {
     return account && account->alive;
   }
 
+  [[nodiscard]] std::string name_of(AccountId id);
+  // Alive.
+  [[nodiscard]] std::optional<AccountRow> find(const Whom& whom);
+  [[nodiscard]] GuessBudget guess_budget(NameKey name, AccountId account, const Origin& from) {
+    return guesses.budget(name, account, from.network, row.stamp);
+  }
+
+  StateFormat format = StateFormat::first;
   RowHints hints;
   StateRowTable state_rows;
   AccountTable accounts;
@@ -60,11 +81,14 @@ struct Store {
   ResultTable results;
   EventTable events;
   NodeTable nodes;
+  AccessTable access;
+  AuditTable audit;
+  GuessTable guesses;
+  RoomTable rooms;
+  DetailTable details;
+  ProfileTable profiles;
   StateRow row;
 };
-
-// The whole message as `viewer` sees it (request_id only to its author; none: kept for the event).
-[[nodiscard]] Message to_message(Store& store, MessageRow row, AccountId viewer);
 
 // Inside the window of new request ids.
 [[nodiscard]] std::int64_t server_time_unix_ms(const StateRow& row);

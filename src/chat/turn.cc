@@ -5,17 +5,9 @@
 #include "base/limits.h"
 
 namespace parley::chat {
-namespace {
-
-// A refusal for want of authority speaks of this attempt alone (rule 4).
-bool is_remembered(Verdict verdict) {
-  return verdict == Verdict::done || verdict == Verdict::name_taken ||
-         verdict == Verdict::no_such_recipient || verdict == Verdict::no_such_messages;
-}
-
-}  // namespace
 
 CommandResult Turn::run(const Command& command) {
+  origin_ = origin(command);
   const RequestKey* key = request_key(command);
   CommandResult result = key != nullptr ? with_request(*key, command) : decide(command);
   result.server_time_unix_ms = server_time_unix_ms(store_.row);
@@ -36,7 +28,7 @@ CommandResult Turn::with_request(const RequestKey& key, const Command& command) 
     return refuse(Verdict::session_ended);
   }
   CommandResult result = decide(command);
-  if (is_remembered(result.verdict)) {
+  if (is_final(result.verdict)) {
     remember(key, command, result);
   }
   return result;

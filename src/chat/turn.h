@@ -11,6 +11,7 @@
 #include "chat/format_limits.h"
 #include "chat/result.h"
 #include "chat/store.h"
+#include "chat/views.h"
 
 namespace parley::chat {
 
@@ -40,8 +41,13 @@ class Turn {
 
   // turn_events.cc
   void emit(std::vector<AccountId> audience, AccountId author, const RequestKey* request,
-            decltype(Event::what) what);
+            decltype(Event::what) what, Listeners room = {});
   void record(EventRecord event);
+  // Records what `command` has done.
+  [[nodiscard]] CommandResult done(const auto& command, decltype(EventRecord::what)&& what) {
+    record({.author = command.authority.account, .request_id = command.request.id, .what = std::move(what)});
+    return done(command.authority.account);
+  }
   void end_sessions(AccountId account, std::vector<SessionHash> sessions, const SessionHash& kept);
 
   // turn_accounts.cc
@@ -52,15 +58,59 @@ class Turn {
   [[nodiscard]] CommandResult apply(const DeleteAccount& command);
   [[nodiscard]] CommandResult apply(const AnnounceNode& command);
   [[nodiscard]] CommandResult apply(const RenewSession& command);
+  [[nodiscard]] CommandResult apply(const SetProfile& command);
   [[nodiscard]] CommandResult open_session(const AccountRow& account, const SessionHash& hash);
   // The next step of telling the peers; whether all have been told.
   [[nodiscard]] bool tell_peers(Deletion& deletion);
+
+  // Rule 18, and rule 4: `done`, or why the password that was checked does not count.
+  [[nodiscard]] Verdict judge_password(const std::optional<AccountRow>& account, PasswordVersion checked);
+  // How many rows.
+  std::size_t erase_session(const SessionRow& session);
+  void end_all_sessions(AccountId account, const SessionHash& kept);
+
+  // turn_access.cc
+  [[nodiscard]] CommandResult apply(const WrongPassword& command);
+  [[nodiscard]] CommandResult apply(const ResetPassword& command);
+  [[nodiscard]] CommandResult apply(const EndSessions& command);
+  [[nodiscard]] CommandResult apply(const SetRegistration& command);
+  [[nodiscard]] CommandResult apply(const MakeLink& command);
+  [[nodiscard]] CommandResult apply(const RevokeLink& command);
+  [[nodiscard]] CommandResult apply(const SetStanding& command);
+  [[nodiscard]] bool may_administer(const std::optional<Authority>& who);
+  void set_standing(AccountId account, Standing standing);
+  void audit(Action action, AccountId actor, AccountId subject, LinkId link = {});
 
   // turn_messages.cc
   [[nodiscard]] CommandResult apply(const SendMessage& command);
   [[nodiscard]] CommandResult apply(const MarkRead& command);
   [[nodiscard]] CommandResult apply(const DeleteMessages& command);
   [[nodiscard]] bool delete_from_view(const MessagePlace& place, AccountId account);
+  [[nodiscard]] CommandResult send_to_room(const SendMessage& command);
+  // Writes its rows; as its event shows it.
+  [[nodiscard]] Message append(const SendMessage& command, ConversationId conversation, Lane lane,
+                               const std::vector<AccountId>& mentioned);
+  [[nodiscard]] std::vector<AccountId> mentioned_by(const SendMessage& command, const Listeners& members);
+  // How many rows.
+  std::size_t erase_message(MessageId id);
+
+  // turn_changes.cc
+  using Changed = std::expected<bool, Verdict>;  // false: it was so already
+  [[nodiscard]] CommandResult apply(const ChangeMessage& command);
+  [[nodiscard]] Changed rewrite(const ChangeMessage& command, const MessageRow& message, DetailRow& details);
+  [[nodiscard]] Changed react(const ChangeMessage& command);
+  [[nodiscard]] Changed pin(bool is_wanted, ConversationId conversation, DetailRow& details);
+
+  // turn_rooms.cc
+  [[nodiscard]] CommandResult apply(const CreateRoom& command);
+  [[nodiscard]] CommandResult apply(const UpdateRoom& command);
+  [[nodiscard]] CommandResult apply(const JoinOrLeave& command);
+  [[nodiscard]] CommandResult apply(const ChangeMembers& command);
+  [[nodiscard]] CommandResult apply(const SetSeat& command);
+  // Each leaves in `accounts` those for whom something has changed.
+  [[nodiscard]] Verdict add_members(const Room& room, std::vector<AccountId>& accounts);
+  [[nodiscard]] Verdict set_owners(RoomId room, std::vector<AccountId>& accounts, bool are_owners);
+  void remove_member(RoomId room, AccountId account);
 
   // turn_sweep.cc
   [[nodiscard]] CommandResult apply(const Sweep& command);
@@ -75,6 +125,7 @@ class Turn {
   Store& store_;
   const FormatLimits& limits_;
   Position position_;
+  const Origin* origin_ = nullptr;  // of the command, if it has one
   std::vector<SharedEvent> events_;
 };
 

@@ -4,6 +4,11 @@
 namespace parley::chat {
 
 CommandResult Turn::apply(const CreateAccount& command) {
+  // First: who is not let in learns of no name.
+  const auto invitation = store_.access.admit(command.invitation, now_ms());
+  if (!invitation) {
+    return refuse(invitation.error());
+  }
   if (store_.accounts.find_alive(command.name)) {
     return refuse(Verdict::name_taken);
   }
@@ -12,16 +17,36 @@ CommandResult Turn::apply(const CreateAccount& command) {
                            .alive = true,
                            .created_at_unix_ms = wall_unix_ms(),
                            .password_version = PasswordVersion(1)};
+  if (store_.accounts.names_from({}, {}, 1).empty()) {
+    store_.access.set_standing(account.id, Standing::admin);
+  }
   store_.accounts.insert(account, command.password_hash);
+  if (*invitation) {
+    store_.access.use_link(**invitation);
+  }
+  audit(Action::registered, account.id, account.id, invitation->value_or(LinkRow{}).id);
   return open_session(account, command.session);
 }
 
 CommandResult Turn::apply(const LogIn& command) {
   const auto account = store_.accounts.find(command.account);
-  if (!account || !account->alive || account->password_version != command.checked) {
-    return refuse(Verdict::password_changed);
+  if (const Verdict verdict = judge_password(account, command.checked); verdict != Verdict::done) {
+    return refuse(verdict);
   }
+  if (store_.access.standing(account->id) == Standing::disabled) {
+    return refuse(Verdict::account_disabled);
+  }
+  audit(Action::logged_in, account->id, account->id);
   return open_session(*account, command.session);
+}
+
+Verdict Turn::judge_password(const std::optional<AccountRow>& account, PasswordVersion checked) {
+  if (account && origin_ != nullptr &&
+      store_.guess_budget(key_of_name(account->name), account->id, *origin_).spent_until_unix_ms) {
+    return Verdict::too_many_guesses;
+  }
+  return account && account->alive && account->password_version == checked ? Verdict::done
+                                                                           : Verdict::password_changed;
 }
 
 CommandResult Turn::open_session(const AccountRow& account, const SessionHash& hash) {
@@ -35,7 +60,7 @@ CommandResult Turn::open_session(const AccountRow& account, const SessionHash& h
   }
   const auto sessions = store_.sessions.of(account.id);
   for (std::size_t i = 0; i + base::kMaxSessionsPerAccount <= sessions.size(); ++i) {
-    store_.sessions.erase(sessions[i]);
+    erase_session(sessions[i]);
     end_sessions(account.id, {sessions[i].hash}, {});
   }
   store_.sessions.insert({.position = position_,
@@ -43,7 +68,25 @@ CommandResult Turn::open_session(const AccountRow& account, const SessionHash& h
                           .account = account.id,
                           .created_ms = now_ms(),
                           .expires_ms = now_ms() + base::kSessionLifetime_ms});
+  if (origin_ != nullptr) {
+    store_.guesses.note_home(account.id, origin_->network, position_);
+    store_.access.insert_device(hash, {wall_unix_ms(), origin_->address, origin_->device});
+  }
   return result;
+}
+
+std::size_t Turn::erase_session(const SessionRow& session) {
+  store_.sessions.erase(session);
+  return 1 + store_.access.erase_device(session.hash);
+}
+
+void Turn::end_all_sessions(AccountId account, const SessionHash& kept) {
+  for (const SessionRow& session : store_.sessions.of(account)) {
+    if (session.hash != kept) {
+      erase_session(session);
+    }
+  }
+  end_sessions(account, {}, kept);
 }
 
 CommandResult Turn::apply(const RenewSession& command) {
@@ -62,38 +105,37 @@ CommandResult Turn::apply(const RenewSession& command) {
 
 CommandResult Turn::apply(const LogOut& command) {
   if (const auto session = store_.sessions.find(command.authority.session)) {
-    store_.sessions.erase(*session);
+    erase_session(*session);
   }
+  audit(Action::logged_out, command.authority.account, command.authority.account);
   end_sessions(command.authority.account, {command.authority.session}, {});
   return done(command.authority.account);
 }
 
 CommandResult Turn::apply(const ChangePassword& command) {
   const auto account = store_.accounts.find(command.authority.account);
-  if (!account || !account->alive || account->password_version != command.checked) {
-    return refuse(Verdict::password_changed);
+  if (const Verdict verdict = judge_password(account, command.checked); verdict != Verdict::done) {
+    return refuse(verdict);
   }
   store_.accounts.set_password(account->id, account->password_version.next(), command.new_password_hash);
-  for (const SessionRow& session : store_.sessions.of(account->id)) {
-    if (session.hash != command.authority.session) {
-      store_.sessions.erase(session);
-    }
-  }
-  end_sessions(account->id, {}, command.authority.session);
+  store_.access.erase_links_of(account->id);
+  end_all_sessions(account->id, command.authority.session);
+  audit(Action::changed_password, account->id, account->id);
   return done(account->id);
 }
 
 // Hidden at once: views leave out what a gone account received. The rows go in later steps.
 CommandResult Turn::apply(const DeleteAccount& command) {
   const auto account = store_.accounts.find(command.authority.account);
-  if (!account || !account->alive || account->password_version != command.checked) {
-    return refuse(Verdict::password_changed);
+  if (const Verdict verdict = judge_password(account, command.checked); verdict != Verdict::done) {
+    return refuse(verdict);
   }
   store_.accounts.mark_gone(account->id);
-  for (const SessionRow& session : store_.sessions.of(account->id)) {
-    store_.sessions.erase(session);
-  }
-  end_sessions(account->id, {}, {});
+  store_.guesses.erase_homes(account->id);
+  store_.profiles.erase(account->id);
+  set_standing(account->id, Standing::member);
+  end_all_sessions(account->id, {});
+  audit(Action::deleted_account, account->id, account->id);
   Deletion deletion{.account = account->id, .told_all = false, .after_peer = {}};
   deletion.told_all = tell_peers(deletion);
   if (deletion.told_all) {
@@ -117,6 +159,17 @@ bool Turn::tell_peers(Deletion& deletion) {
     record({.author = deletion.account, .what = EventRecord::Gone{std::move(told)}});
   }
   return members.size() < limits_.max_peers_told_at_once;
+}
+
+CommandResult Turn::apply(const SetProfile& command) {
+  const ProfileRow before = store_.profiles.find(command.authority.account);
+  const FoldedName name = command.display_name.value_or(FoldedName{before.display_name, before.key});
+  const ProfileRow after{name.shown, name.key, command.about.value_or(before.about)};
+  if (after == before) {
+    return done(command.authority.account);
+  }
+  store_.profiles.put(command.authority.account, after);
+  return done(command, EventRecord::OfProfile{});
 }
 
 CommandResult Turn::apply(const AnnounceNode& command) {

@@ -5,7 +5,7 @@
 namespace parley::chat {
 
 void Turn::emit(std::vector<AccountId> audience, AccountId author, const RequestKey* request,
-                decltype(Event::what) what) {
+                decltype(Event::what) what, Listeners room) {
   Event event;
   event.position = position_;
   event.audience = std::move(audience);
@@ -13,6 +13,7 @@ void Turn::emit(std::vector<AccountId> audience, AccountId author, const Request
   if (request != nullptr) {
     event.request_id = base::to_string(request->id);
   }
+  event.room = std::move(room);
   event.what = std::move(what);
   events_.push_back(std::make_shared<const Event>(std::move(event)));
 }
@@ -34,7 +35,7 @@ void Turn::record(EventRecord event) {
     row.events_bytes -= dropped->size_bytes;
     row.last_dropped_event = dropped->position;
   }
-  for (auto& shown : expand(event, store_.accounts)) {
+  for (auto& shown : expand(event, store_)) {
     events_.push_back(std::move(shown));
   }
 }

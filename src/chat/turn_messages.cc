@@ -1,11 +1,17 @@
+#include <algorithm>
 #include <map>
 #include <utility>
 
+#include "chat/bytes.h"
+#include "chat/names.h"
 #include "chat/turn.h"
 
 namespace parley::chat {
 
 CommandResult Turn::apply(const SendMessage& command) {
+  if (!command.room.is_none()) {
+    return send_to_room(command);
+  }
   const AccountId sender = command.authority.account;
   const auto recipient = store_.accounts.find_alive(command.recipient);
   // Rule 17: a name is not an account.
@@ -19,17 +25,78 @@ CommandResult Turn::apply(const SendMessage& command) {
     store_.conversations.insert(*conversation, pair);
   }
   const Lane lane = pair.is_self() ? kLaneRead : lane_from(pair, sender);
-  MessageRow row{.place = {.id = MessageId(position_.value()), .conversation = *conversation, .lane = lane},
-                 .sender = sender,
-                 .sent_at_unix_ms = wall_unix_ms(),
-                 .request_id = command.request.id,
-                 .body = command.body};
   CommandResult result = done(sender);
-  result.message = to_message(store_, row, sender);
-  store_.messages.insert(std::move(row));
+  result.message = append(command, *conversation, lane, {});
   emit(pair.is_self() ? std::vector{sender} : std::vector{sender, recipient->id}, sender, &command.request,
        MessageSent{result.message});
+  result.message.details = {};  // a retry could not know them
   return result;
+}
+
+CommandResult Turn::send_to_room(const SendMessage& command) {
+  const AccountId sender = command.authority.account;
+  const auto room = store_.rooms.find(command.room);
+  Listeners members = room ? store_.rooms.listeners(room->id) : Listeners();
+  if (!room || find_listener(members, sender) == nullptr) {
+    return refuse(seat_in(store_, command.room, sender).error());
+  }
+  if (room->is_archived) {
+    return refuse(Verdict::room_archived);
+  }
+  CommandResult result = done(sender);
+  result.message = append(command, room->id, kLaneOfRoom, mentioned_by(command, members));
+  emit({}, sender, &command.request, MessageSent{result.message}, std::move(members));
+  result.message.details = {};
+  result.message.recipient_name.clear();
+  return result;
+}
+
+std::vector<AccountId> Turn::mentioned_by(const SendMessage& command, const Listeners& members) {
+  std::vector<AccountId> mentioned;
+  for (const std::string& typed : mentions_in(command.body)) {
+    const std::string bare = typed.substr(0, typed.find_last_not_of("._-") + 1);  // "Ask @ann."
+    if (bare == "all" && owns(store_, *store_.rooms.seat(command.room, command.authority.account))) {
+      return {AccountId()};
+    }
+    const auto account =
+        store_.accounts.find_alive(typed).or_else([&] { return store_.accounts.find_alive(bare); });
+    if (account && account->id != command.authority.account &&
+        find_listener(members, account->id) != nullptr &&
+        std::ranges::find(mentioned, account->id) == mentioned.end()) {
+      mentioned.push_back(account->id);
+    }
+  }
+  return mentioned;
+}
+
+Message Turn::append(const SendMessage& command, ConversationId conversation, Lane lane,
+                     const std::vector<AccountId>& mentioned) {
+  const AccountId sender = command.authority.account;
+  MessageRow row{{MessageId(position_.value()), conversation, lane},
+                 sender,
+                 wall_unix_ms(),
+                 command.request.id,
+                 command.body};
+  Message message = to_plain_message(store_, row, sender);
+  // An answer is not lost because what it answers has gone meanwhile.
+  const auto answered = command.reply_to.is_none() ? std::nullopt : store_.messages.place(command.reply_to);
+  const bool is_reply = answered && answered->conversation == conversation && sees(store_, sender, *answered);
+  store_.messages.insert(std::move(row));
+  if (is_reply || !mentioned.empty()) {
+    DetailRow details{.message = message.id, .reply_to = is_reply ? command.reply_to : MessageId()};
+    append_ids(details.mentioned, mentioned);
+    store_.details.put(details);
+    message.details = to_details(store_, details);
+  }
+  for (const AccountId account : mentioned) {
+    store_.rooms.insert_mention(conversation, account, message.id, sender);
+  }
+  return message;
+}
+
+std::size_t Turn::erase_message(MessageId id) {
+  store_.messages.erase(id);
+  return 1 + store_.details.abandon(id);
 }
 
 CommandResult Turn::apply(const MarkRead& command) {
@@ -89,7 +156,7 @@ bool Turn::delete_from_view(const MessagePlace& place, AccountId account) {
     return false;
   }
   if (pair->is_self()) {
-    store_.messages.erase(place.id);
+    erase_message(place.id);
     return true;
   }
   const AccountId peer = pair->peer_of(account);
@@ -102,7 +169,7 @@ bool Turn::delete_from_view(const MessagePlace& place, AccountId account) {
     return false;
   }
   if ((place.lane & hidden_from_peer) != 0 || !peer_alive) {
-    store_.messages.erase(place.id);
+    erase_message(place.id);
   } else {
     store_.messages.move(place, place.lane | hides);
   }

@@ -9,6 +9,7 @@ namespace parley::chat {
 namespace {
 
 constexpr std::size_t kSeeksOfConversation = 4;  // what looking into one costs, in rows
+constexpr std::size_t kRowsOfSeat = 3;           // with its room, and the next owner
 constexpr Lane kLanes = 16;
 
 bool is_due(const StateRow& row, const FormatLimits& limits, const ResultTable::Key& key) {
@@ -18,12 +19,24 @@ bool is_due(const StateRow& row, const FormatLimits& limits, const ResultTable::
 
 std::size_t spend(std::size_t budget, std::size_t cost) { return budget - std::min(budget, cost); }
 
+// Of sessions, guesses and links.
+std::optional<std::int64_t> first_expiry_ms(Store& store) {
+  return std::ranges::min(
+      {store.sessions.first_expiry_ms(), store.guesses.first_expiry_ms(), store.access.first_expiry_ms()}, {},
+      [](const std::optional<std::int64_t>& at_ms) { return at_ms.value_or(INT64_MAX); });
+}
+
 }  // namespace
 
 // Rule 9: at most max_rows_per_command rows, the rest with the next sweep.
 CommandResult Turn::apply(const Sweep&) {
   std::size_t budget = limits_.max_rows_per_command;
   sweep_sessions(budget);
+  budget -= store_.guesses.erase_expired(now_ms(), budget);
+  budget -= store_.access.erase_expired(now_ms(), budget);
+  while (budget > 0 && !store_.details.first_abandoned().is_none()) {
+    budget = spend(budget, store_.details.erase(store_.details.first_abandoned()));
+  }
   sweep_deletions(budget);
   sweep_results(budget);
   return done({});
@@ -38,12 +51,11 @@ CommandResult Turn::apply(const CompareStates&) { return done({}); }
 void Turn::sweep_sessions(std::size_t& budget) {
   std::map<AccountId, std::vector<SessionHash>> ended;
   for (const SessionRow& session : store_.sessions.oldest(budget)) {
-    if (session.expires_ms > now_ms()) {
+    if (session.expires_ms > now_ms() || budget == 0) {
       break;
     }
-    store_.sessions.erase(session);
+    budget = spend(budget, erase_session(session));
     ended[session.account].push_back(session.hash);
-    budget = spend(budget, 1);
   }
   for (auto& [account, sessions] : ended) {
     end_sessions(account, std::move(sessions), {});
@@ -68,6 +80,14 @@ void Turn::sweep_deletions(std::size_t& budget) {
       }
       store_.accounts.put_deletion(*deletion);
       budget = spend(budget, limits_.max_peers_told_at_once);
+    } else if (const auto seats = store_.rooms.seats_of(deletion->account, {}, 1); !seats.empty()) {
+      if (std::exchange(told_somebody, true)) {
+        return;
+      }
+      remove_member(seats.front().room, deletion->account);
+      record({.author = deletion->account,
+              .what = EventRecord::OfRoom{seats.front().room, MemberChange::remove, {deletion->account}}});
+      budget = spend(budget, kRowsOfSeat);
     } else if (sweep_deletion(*deletion, budget)) {
       store_.accounts.erase_deletion(deletion->account);
       budget = spend(budget, 1);
@@ -110,9 +130,8 @@ bool Turn::clear_conversation(AccountId gone, const MemberRow& member, std::size
     }
     const auto ids = store_.messages.first_of(member.conversation, lane, budget);
     for (const MessageId id : ids) {
-      store_.messages.erase(id);
+      budget = budget == 0 ? 0 : spend(budget, erase_message(id));
     }
-    budget = spend(budget, ids.size());
     if (budget == 0) {
       return false;
     }
@@ -139,14 +158,14 @@ void Turn::sweep_results(std::size_t& budget) {
 
 bool has_sweep_work(Store& store, const FormatLimits& limits) {
   const std::int64_t now_ms = store.row.stamp.cluster_time_ms;
-  const auto session_expires_ms = store.sessions.first_expiry_ms();
+  const auto expires_ms = first_expiry_ms(store);
   const auto& result = store.results.lowest();
-  return (session_expires_ms && *session_expires_ms <= now_ms) || store.accounts.has_deletions() ||
-         (result && is_due(store.row, limits, *result));
+  return (expires_ms && *expires_ms <= now_ms) || store.accounts.has_deletions() ||
+         !store.details.first_abandoned().is_none() || (result && is_due(store.row, limits, *result));
 }
 
 std::optional<std::int64_t> next_expiry_ms(Store& store) {
-  auto next_ms = store.sessions.first_expiry_ms();
+  auto next_ms = first_expiry_ms(store);
   if (const auto& result = store.results.lowest()) {
     const std::int64_t forgotten_ms = result->cluster_time_ms + base::kResultLifetime_ms;
     next_ms = next_ms ? std::min(*next_ms, forgotten_ms) : forgotten_ms;

@@ -5,7 +5,10 @@
 #include <array>
 #include <compare>
 #include <cstdint>
+#include <memory>
+#include <optional>
 #include <string>
+#include <vector>
 
 #include "base/ids.h"
 #include "base/strong_id.h"
@@ -18,10 +21,15 @@ using base::Position;
 using AccountId = base::StrongId<struct AccountIdTag>;
 // The position of the conversation's first message.
 using ConversationId = base::StrongId<struct ConversationIdTag>;
+// A room is a conversation. Its id is the position that made it.
+using RoomId = ConversationId;
 // The position of the entry that sent it.
 using MessageId = base::StrongId<struct MessageIdTag>;
 // Counts the passwords an account has had: 1 at creation.
 using PasswordVersion = base::StrongId<struct PasswordVersionTag>;
+
+// Which tables a state has, named by what came with them.
+enum class StateFormat : std::uint8_t { first = 1, access = 2, rooms = 3 };
 
 // What is kept of a token (SHA-256 or BLAKE2b-256 of its 32 random bytes). The token itself is never stored.
 struct SessionHash {
@@ -45,18 +53,66 @@ struct Account {
   bool operator==(const Account&) const = default;
 };
 
+// The beginning of a message.
+struct Quote {
+  MessageId id;      // none: there is no quote
+  AccountId sender;  // none: the message is gone
+  std::string sender_name;
+  std::string text;
+  std::int64_t sent_at_unix_ms = 0;
+  bool operator==(const Quote&) const = default;
+};
+
+struct Reaction {
+  std::string emoji;
+  std::vector<AccountId> accounts;
+  std::vector<std::string> names;  // of the first
+  bool operator==(const Reaction&) const = default;
+};
+
+// What most messages do not have.
+struct MessageDetails {
+  Position version;  // of its last change
+  Quote reply_to;
+  std::int64_t edited_at_unix_ms = 0;
+  bool is_retracted = false;
+  bool is_pinned = false;
+  std::vector<Reaction> reactions;
+  std::vector<AccountId> mentioned;  // none among them: everybody
+  bool operator==(const MessageDetails&) const = default;
+};
+
+// Shared by its holders, and compared by value.
+template <class T>
+struct Shared : std::shared_ptr<const T> {
+  Shared() = default;
+  explicit Shared(T value) : std::shared_ptr<const T>(std::make_shared<const T>(std::move(value))) {}
+  bool operator==(const Shared& other) const {
+    return *this && other ? **this == *other : this->get() == other.get();
+  }
+};
+using SharedDetails = Shared<MessageDetails>;
+
 struct Message {
   MessageId id;
   ConversationId conversation;
   AccountId sender;
-  AccountId recipient;
+  AccountId recipient;  // none: a room
   std::string sender_name;
-  std::string recipient_name;
+  std::string recipient_name;  // or the room's
   std::string body;
   std::int64_t sent_at_unix_ms = 0;
   bool read = false;
   std::string request_id;  // text form; only in its author's views
+  SharedDetails details;
   bool operator==(const Message&) const = default;
+
+  // About, in memory or in an answer.
+  [[nodiscard]] std::size_t size_bytes() const {
+    constexpr std::size_t kFixedBytes = 256;
+    constexpr std::size_t kDetailBytes = 1'024;
+    return kFixedBytes + body.size() + (details ? kDetailBytes * (1 + details->reactions.size()) : 0);
+  }
 };
 
 }  // namespace parley::chat

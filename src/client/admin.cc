@@ -12,40 +12,14 @@
 #include "base/local_socket.h"
 #include "client/connection.h"
 #include "client/grpc_error.h"
+#include "client/unary.h"
 #include "parley/v1/api.grpc.pb.h"
 
 namespace parley::client {
 
 struct Admin::Line {
+  std::shared_ptr<grpc::Channel> channel;
   std::unique_ptr<v1::ClusterService::Stub> cluster;
-
-  // Nothing: it is answered.
-  template <class Request, class Response>
-  std::optional<base::Error> ask(const Request& request, Response& response, const AdminCall& call,
-                                 grpc::Status (v1::ClusterService::Stub::*method)(grpc::ClientContext*,
-                                                                                  const Request&,
-                                                                                  Response*)) {
-    grpc::ClientContext context;
-    context.set_deadline(to_grpc_deadline(std::chrono::steady_clock::now() + call.timeout));
-    const std::stop_callback at_stop(call.stop, [&context] { context.TryCancel(); });
-    const grpc::Status status = (cluster.get()->*method)(&context, request, &response);
-    return status.ok() ? std::nullopt : std::optional(to_attempt_error(status, "the node").error);
-  }
-
-  template <class Request, class Response>
-  WriteOutcome<Response> order(const Request& request, const AdminCall& call,
-                               grpc::Status (v1::ClusterService::Stub::*method)(grpc::ClientContext*,
-                                                                                const Request&, Response*)) {
-    Response response;
-    auto error = ask(request, response, call, method);
-    if (!error) {
-      return Done<Response>{std::move(response)};
-    }
-    if (error->outcome == base::Outcome::refused) {
-      return Refused{*std::move(error)};
-    }
-    return Unknown{.error = *std::move(error), .request_id = {}};
-  }
 };
 
 std::expected<Admin, int> Admin::connect(const std::string& data_folder) {
@@ -54,7 +28,10 @@ std::expected<Admin, int> Admin::connect(const std::string& data_folder) {
     return std::unexpected(socket.error());
   }
   auto line = std::make_unique<Line>();
-  line->cluster = v1::ClusterService::NewStub(grpc::CreateInsecureChannelFromFd("parley.admin", *socket));
+  grpc::ChannelArguments arguments;
+  arguments.SetUserAgentPrefix("parley");
+  line->channel = grpc::CreateCustomInsecureChannelFromFd("parley.admin", *socket, arguments);
+  line->cluster = v1::ClusterService::NewStub(line->channel);
   return Admin(std::move(line));
 }
 
@@ -63,35 +40,17 @@ Admin::~Admin() = default;
 Admin::Admin(Admin&&) noexcept = default;
 Admin& Admin::operator=(Admin&&) noexcept = default;
 
-WriteOutcome<v1::AddNodeResponse> Admin::add(const v1::AddNodeRequest& request, const AdminCall& call) {
-  return line_->order(request, call, &v1::ClusterService::Stub::AddNode);
-}
-
-WriteOutcome<v1::RemoveNodeResponse> Admin::remove(const v1::RemoveNodeRequest& request,
-                                                   const AdminCall& call) {
-  return line_->order(request, call, &v1::ClusterService::Stub::RemoveNode);
-}
-
-WriteOutcome<v1::ReplaceNodeResponse> Admin::replace(const v1::ReplaceNodeRequest& request,
-                                                     const AdminCall& call) {
-  return line_->order(request, call, &v1::ClusterService::Stub::ReplaceNode);
-}
-
-WriteOutcome<v1::TransferLeadershipResponse> Admin::transfer(const v1::TransferLeadershipRequest& request,
-                                                             const AdminCall& call) {
-  return line_->order(request, call, &v1::ClusterService::Stub::TransferLeadership);
-}
-
-WriteOutcome<v1::VerifyNodesResponse> Admin::verify(const AdminCall& call) {
-  return line_->order(v1::VerifyNodesRequest(), call, &v1::ClusterService::Stub::VerifyNodes);
+std::optional<base::Error> Admin::ask(const google::protobuf::Message& request,
+                                      google::protobuf::Message& response, const AdminCall& call) {
+  grpc::ClientContext context;
+  context.set_deadline(to_grpc_deadline(std::chrono::steady_clock::now() + call.timeout));
+  const std::stop_callback at_stop(call.stop, [&context] { context.TryCancel(); });
+  const grpc::Status status = call_unary(line_->channel, context, request, response);
+  return status.ok() ? std::nullopt : std::optional(to_attempt_error(status, "the node").error);
 }
 
 base::Result<v1::GetStatusResponse> Admin::status(const AdminCall& call) {
-  v1::GetStatusResponse response;
-  if (auto error = line_->ask(v1::GetStatusRequest(), response, call, &v1::ClusterService::Stub::GetStatus)) {
-    return std::unexpected(*std::move(error));
-  }
-  return response;
+  return read<v1::GetStatusResponse>(v1::GetStatusRequest(), call);
 }
 
 base::Result<void> Admin::back_up(const AdminCall& call,

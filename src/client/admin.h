@@ -7,6 +7,7 @@
 #include <expected>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <stop_token>
 #include <string>
 
@@ -29,12 +30,26 @@ class Admin {
   Admin(Admin&&) noexcept;
   Admin& operator=(Admin&&) noexcept;
 
-  WriteOutcome<v1::AddNodeResponse> add(const v1::AddNodeRequest& request, const AdminCall& call);
-  WriteOutcome<v1::RemoveNodeResponse> remove(const v1::RemoveNodeRequest& request, const AdminCall& call);
-  WriteOutcome<v1::ReplaceNodeResponse> replace(const v1::ReplaceNodeRequest& request, const AdminCall& call);
-  WriteOutcome<v1::TransferLeadershipResponse> transfer(const v1::TransferLeadershipRequest& request,
-                                                        const AdminCall& call);
-  WriteOutcome<v1::VerifyNodesResponse> verify(const AdminCall& call);
+  // Any unary method, named by its request.
+  template <class Response>
+  WriteOutcome<Response> write(const google::protobuf::Message& request, const AdminCall& call) {
+    auto answer = read<Response>(request, call);
+    if (answer) {
+      return Done<Response>{*std::move(answer)};
+    }
+    if (answer.error().outcome == base::Outcome::refused) {
+      return Refused{answer.error()};
+    }
+    return Unknown{.error = answer.error(), .request_id = {}};
+  }
+  template <class Response>
+  base::Result<Response> read(const google::protobuf::Message& request, const AdminCall& call) {
+    Response response;
+    if (auto error = ask(request, response, call)) {
+      return std::unexpected(*std::move(error));
+    }
+    return response;
+  }
   base::Result<v1::GetStatusResponse> status(const AdminCall& call);
   // For as long as it takes; a node that hangs is given up after `call.timeout` without a sign of life. An
   // error of `take` ends it.
@@ -42,6 +57,10 @@ class Admin {
                              const std::function<base::Result<void>(const v1::BackupResponse&)>& take);
 
  private:
+  // Nothing: it is answered.
+  std::optional<base::Error> ask(const google::protobuf::Message& request,
+                                 google::protobuf::Message& response, const AdminCall& call);
+
   struct Line;
   explicit Admin(std::unique_ptr<Line> line);
   std::unique_ptr<Line> line_;

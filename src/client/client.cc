@@ -18,6 +18,7 @@
 #include "base/uuid7.h"
 #include "client/client_impl.h"
 #include "client/grpc_error.h"
+#include "client/unary.h"
 
 namespace parley::client {
 namespace {
@@ -45,11 +46,6 @@ std::optional<base::Error> refusal_of_size(const google::protobuf::MessageLite& 
   }
   return base::request_too_large(size_bytes);
 }
-
-template <class Message>
-concept HasRequestId = requires(Message message) { message.set_request_id(std::string()); };
-template <class Message>
-concept HasAsOf = requires(Message message) { message.as_of(); };
 
 }  // namespace
 
@@ -119,7 +115,7 @@ Attempts Client::Impl::begin(const CallOptions& call) const {
 }
 
 std::optional<AttemptError> Client::Impl::attempt(Attempts& attempts, const CallOptions& call,
-                                                  const Send& send) {
+                                                  const Message& request, Message& response) {
   // After a failure another server, in the call's own order: a call never waits for one that is known to be
   // bad.
   const std::size_t server = pick(attempts.last_server());
@@ -138,7 +134,7 @@ std::optional<AttemptError> Client::Impl::attempt(Attempts& attempts, const Call
   context.set_deadline(to_grpc_deadline(std::min(attempts.deadline(), now + longest)));
   authorize(context);
   const std::stop_callback cancel(call.stop, [&context] { context.TryCancel(); });
-  const grpc::Status status = send(connection, context);
+  const grpc::Status status = call_unary(connection.channel(), context, request, response);
   if (status.ok()) {
     note(server, true);
     return std::nullopt;
@@ -187,18 +183,17 @@ bool Client::Impl::may_go_on(const Attempts& attempts, const CallOptions& call,
   return !nobody.wait_until(lock, call.stop, *next, [&call] { return call.stop.stop_requested(); });
 }
 
-template <class Request, class Response>
-WriteOutcome<Response> Client::Impl::write(Request request, const CallOptions& call,
-                                           grpc::Status (*method)(const Connection&, grpc::ClientContext&,
-                                                                  const Request&, Response*)) {
+BareOutcome Client::Impl::write(Message& request, Message& response, const CallOptions& call) {
+  const auto* const id_field = request.GetDescriptor()->FindFieldByName("request_id");
+  std::string request_id = id_field != nullptr ? request.GetReflection()->GetString(request, id_field) : "";
+  const auto make_id = [&] {
+    request_id = request_ids_.make();
+    request.GetReflection()->SetString(&request, id_field, request_id);
+  };
   std::optional<std::int64_t> own_id_unix_ms;
-  std::string request_id;
-  if constexpr (HasRequestId<Request>) {
-    if (request.request_id().empty()) {
-      request.set_request_id(request_ids_.make());
-      own_id_unix_ms = base::parse_request_id(request.request_id())->unix_ms();
-    }
-    request_id = request.request_id();
+  if (id_field != nullptr && request_id.empty()) {
+    make_id();
+    own_id_unix_ms = base::parse_request_id(request_id)->unix_ms();
   }
   if (auto refusal = refusal_of_size(request)) {
     if (!call.unknown_before) {
@@ -210,17 +205,13 @@ WriteOutcome<Response> Client::Impl::write(Request request, const CallOptions& c
   WriteProgress progress(call.unknown_before, own_id_unix_ms);
   Attempts attempts = begin(call);
   while (true) {
-    Response response;
-    const auto failure =
-        attempt(attempts, call, [&](const Connection& connection, grpc::ClientContext& context) {
-          return method(connection, context, request, &response);
-        });
+    const auto failure = attempt(attempts, call, request, response);
     if (!failure) {
-      return Done<Response>{std::move(response)};
+      return {};
     }
     // An account that is made again with another password is told the same, and is there.
-    const bool is_of_another =
-        !std::is_same_v<Request, v1::CreateAccountRequest> && failure->error.reason == "REQUEST_ID_REUSED";
+    const bool is_of_another = request.GetDescriptor() != v1::CreateAccountRequest::descriptor() &&
+                               failure->error.reason == "REQUEST_ID_REUSED";
     const Next next = is_of_another ? progress.on_id_of_another(failure->error) : progress.on_error(*failure);
     attempts.need(progress.is_unknown() ? milliseconds(0) : kShortestAttempt);
     if (failure->error.server_time_unix_ms != 0) {
@@ -232,11 +223,8 @@ WriteOutcome<Response> Client::Impl::write(Request request, const CallOptions& c
     if (next == Next::stop || !may_go_on(attempts, call, progress.error())) {
       break;
     }
-    if constexpr (HasRequestId<Request>) {
-      if (next == Next::again_with_new_id) {
-        request.set_request_id(request_ids_.make());
-        request_id = request.request_id();
-      }
+    if (id_field != nullptr && next == Next::again_with_new_id) {
+      make_id();
     }
   }
   if (progress.is_unknown()) {
@@ -245,35 +233,28 @@ WriteOutcome<Response> Client::Impl::write(Request request, const CallOptions& c
   return Refused{attempts.to_tell(progress.error())};
 }
 
-template <class Request, class Response>
-base::Result<Response> Client::Impl::read(const Request& request, const CallOptions& call,
-                                          grpc::Status (*method)(const Connection&, grpc::ClientContext&,
-                                                                 const Request&, Response*)) {
+std::optional<base::Error> Client::Impl::read(const Message& request, Message& response,
+                                              const CallOptions& call) {
   if (auto refusal = refusal_of_size(request)) {
-    return std::unexpected(*std::move(refusal));
+    return refusal;
   }
   Attempts attempts = begin(call);
   while (true) {
-    Response response;
-    const auto failure =
-        attempt(attempts, call, [&](const Connection& connection, grpc::ClientContext& context) {
-          return method(connection, context, request, &response);
-        });
+    const auto failure = attempt(attempts, call, request, response);
     if (!failure) {
-      if constexpr (HasAsOf<Response>) {
-        if (auto other = check_cluster(response.as_of().cluster_id())) {
-          return std::unexpected(*std::move(other));
-        }
-      }
-      return response;
+      const auto* const as_of = response.GetDescriptor()->FindFieldByName("as_of");
+      return as_of == nullptr ? std::nullopt
+                              : check_cluster(dynamic_cast<const v1::AsOf&>(
+                                                  response.GetReflection()->GetMessage(response, as_of))
+                                                  .cluster_id());
     }
     base::Error error = failure->error;
     error.outcome = base::Outcome::refused;  // a read changes nothing
     if (auto nobody = nobody_listens(attempts)) {
-      return std::unexpected(*std::move(nobody));
+      return nobody;
     }
     if (!is_worth_another_attempt(*failure) || !may_go_on(attempts, call, error)) {
-      return std::unexpected(attempts.to_tell(std::move(error)));
+      return attempts.to_tell(std::move(error));
     }
   }
 }
@@ -286,43 +267,41 @@ std::string Client::token() const { return impl_->token(); }
 std::string Client::cluster_id() const { return impl_->cluster_id(); }
 std::size_t Client::server_count() const { return impl_->options().servers.size(); }
 
-// One method of the API is one line: its name here, the service that has it, its name there.
+BareOutcome Client::write_into(Impl::Message& response, Impl::Message& request, const CallOptions& call) {
+  return impl_->write(request, response, call);
+}
+
+std::optional<base::Error> Client::read_into(Impl::Message& response, const Impl::Message& request,
+                                             const CallOptions& call) {
+  return impl_->read(request, response, call);
+}
+
 // NOLINTBEGIN(bugprone-macro-parentheses): types and names cannot stand in parentheses
-#define PARLEY_CLIENT_WRITE(name, service, Method)                                                        \
+#define PARLEY_CLIENT_WRITE(name, Method)                                                                 \
   WriteOutcome<v1::Method##Response> Client::name(v1::Method##Request request, const CallOptions& call) { \
-    return impl_->write<v1::Method##Request, v1::Method##Response>(                                       \
-        std::move(request), call,                                                                         \
-        [](const Connection& connection, grpc::ClientContext& context, const v1::Method##Request& sent,   \
-           v1::Method##Response* response) {                                                              \
-          return connection.service()->Method(&context, sent, response);                                  \
-        });                                                                                               \
+    return write<v1::Method##Response>(std::move(request), call);                                         \
   }
-#define PARLEY_CLIENT_READ(name, service, Method)                                                       \
-  base::Result<v1::Method##Response> Client::name(const v1::Method##Request& request,                   \
-                                                  const CallOptions& call) {                            \
-    return impl_->read<v1::Method##Request, v1::Method##Response>(                                      \
-        request, call,                                                                                  \
-        [](const Connection& connection, grpc::ClientContext& context, const v1::Method##Request& sent, \
-           v1::Method##Response* response) {                                                            \
-          return connection.service()->Method(&context, sent, response);                                \
-        });                                                                                             \
+#define PARLEY_CLIENT_READ(name, Method)                                              \
+  base::Result<v1::Method##Response> Client::name(const v1::Method##Request& request, \
+                                                  const CallOptions& call) {          \
+    return read<v1::Method##Response>(request, call);                                 \
   }
 // NOLINTEND(bugprone-macro-parentheses)
 
-PARLEY_CLIENT_WRITE(create_account, accounts, CreateAccount)
-PARLEY_CLIENT_WRITE(log_in, accounts, LogIn)
-PARLEY_CLIENT_WRITE(log_out, accounts, LogOut)
-PARLEY_CLIENT_WRITE(change_password, accounts, ChangePassword)
-PARLEY_CLIENT_WRITE(delete_account, accounts, DeleteAccount)
-PARLEY_CLIENT_WRITE(send_message, messages, SendMessage)
-PARLEY_CLIENT_WRITE(mark_read, messages, MarkRead)
-PARLEY_CLIENT_WRITE(delete_messages, messages, DeleteMessages)
-PARLEY_CLIENT_READ(get_account, accounts, GetAccount)
-PARLEY_CLIENT_READ(list_accounts, accounts, ListAccounts)
-PARLEY_CLIENT_READ(list_messages, messages, ListMessages)
-PARLEY_CLIENT_READ(list_conversations, messages, ListConversations)
-PARLEY_CLIENT_READ(get_unread_counts, messages, GetUnreadCounts)
-PARLEY_CLIENT_READ(get_status, cluster, GetStatus)
+PARLEY_CLIENT_WRITE(create_account, CreateAccount)
+PARLEY_CLIENT_WRITE(log_in, LogIn)
+PARLEY_CLIENT_WRITE(log_out, LogOut)
+PARLEY_CLIENT_WRITE(change_password, ChangePassword)
+PARLEY_CLIENT_WRITE(delete_account, DeleteAccount)
+PARLEY_CLIENT_WRITE(send_message, SendMessage)
+PARLEY_CLIENT_WRITE(mark_read, MarkRead)
+PARLEY_CLIENT_WRITE(delete_messages, DeleteMessages)
+PARLEY_CLIENT_READ(get_account, GetAccount)
+PARLEY_CLIENT_READ(list_accounts, ListAccounts)
+PARLEY_CLIENT_READ(list_messages, ListMessages)
+PARLEY_CLIENT_READ(list_conversations, ListConversations)
+PARLEY_CLIENT_READ(get_unread_counts, GetUnreadCounts)
+PARLEY_CLIENT_READ(get_status, GetStatus)
 
 #undef PARLEY_CLIENT_WRITE
 #undef PARLEY_CLIENT_READ

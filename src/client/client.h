@@ -73,7 +73,28 @@ class Client {
   [[nodiscard]] std::string cluster_id() const;
   [[nodiscard]] std::size_t server_count() const;
 
-  // Writes. A request_id that is empty is made here.
+  // Any unary method, named by its request. A request_id that is empty is made here.
+  template <class Response>
+  WriteOutcome<Response> write(auto request, const CallOptions& call = {}) {
+    Response response;
+    const BareOutcome outcome = write_into(response, request, call);
+    return with_answer(outcome, std::move(response));
+  }
+  template <class Response>
+  base::Result<Response> read(const google::protobuf::Message& request, const CallOptions& call = {}) {
+    Response response;
+    if (auto error = read_into(response, request, call)) {
+      return std::unexpected(*std::move(error));
+    }
+    return response;
+  }
+  // The same for who knows the types only as it runs.
+  BareOutcome write_into(google::protobuf::Message& response, google::protobuf::Message& request,
+                         const CallOptions& call);
+  std::optional<base::Error> read_into(google::protobuf::Message& response,
+                                       const google::protobuf::Message& request, const CallOptions& call);
+
+  // The most common ones by name.
   WriteOutcome<v1::CreateAccountResponse> create_account(v1::CreateAccountRequest, const CallOptions& = {});
   WriteOutcome<v1::LogInResponse> log_in(v1::LogInRequest, const CallOptions& = {});
   WriteOutcome<v1::LogOutResponse> log_out(v1::LogOutRequest, const CallOptions& = {});
@@ -84,8 +105,6 @@ class Client {
   WriteOutcome<v1::MarkReadResponse> mark_read(v1::MarkReadRequest, const CallOptions& = {});
   WriteOutcome<v1::DeleteMessagesResponse> delete_messages(v1::DeleteMessagesRequest,
                                                            const CallOptions& = {});
-
-  // Reads.
   base::Result<v1::GetAccountResponse> get_account(const v1::GetAccountRequest&, const CallOptions& = {});
   base::Result<v1::ListAccountsResponse> list_accounts(const v1::ListAccountsRequest&,
                                                        const CallOptions& = {});

@@ -24,18 +24,12 @@ namespace parley::client {
 
 class Client::Impl {
  public:
-  using Send = std::function<grpc::Status(const Connection&, grpc::ClientContext&)>;
+  using Message = google::protobuf::Message;
 
   explicit Impl(ClientOptions options);
 
-  template <class Request, class Response>
-  WriteOutcome<Response> write(Request request, const CallOptions& call,
-                               grpc::Status (*method)(const Connection&, grpc::ClientContext&, const Request&,
-                                                      Response*));
-  template <class Request, class Response>
-  base::Result<Response> read(const Request& request, const CallOptions& call,
-                              grpc::Status (*method)(const Connection&, grpc::ClientContext&, const Request&,
-                                                     Response*));
+  BareOutcome write(Message& request, Message& response, const CallOptions& call);
+  std::optional<base::Error> read(const Message& request, Message& response, const CallOptions& call);
 
   // Shared with Watch.
   [[nodiscard]] const ClientOptions& options() const { return options_; }
@@ -53,7 +47,7 @@ class Client::Impl {
  private:
   [[nodiscard]] Attempts begin(const CallOptions& call) const;
   [[nodiscard]] std::optional<AttemptError> attempt(Attempts& attempts, const CallOptions& call,
-                                                    const Send& send);
+                                                    const Message& request, Message& response);
   // Waits for the next attempt. False: there is none.
   [[nodiscard]] bool may_go_on(const Attempts& attempts, const CallOptions& call,
                                const base::Error& error) const;

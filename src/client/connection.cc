@@ -26,6 +26,7 @@ grpc::ChannelArguments channel_arguments(Keepalive keepalive) {
   arguments.SetInt(GRPC_ARG_MAX_RECONNECT_BACKOFF_MS, 1'000);
   // Two clients in one process each notice a dead connection for themselves.
   arguments.SetInt(GRPC_ARG_USE_LOCAL_SUBCHANNEL_POOL, 1);
+  arguments.SetUserAgentPrefix("parley");  // the device, in lists of sessions
   return arguments;
 }
 
@@ -65,7 +66,7 @@ Connection::LinePtr Connection::line_to(const std::string& target) const {
     const auto channel = grpc::CreateCustomChannel(target, credentials, arguments);
     line_ = std::make_shared<const Line>(Line{.target = target,
                                               .channel = channel,
-                                              .accounts = v1::AccountService::NewStub(channel),
+
                                               .messages = v1::MessageService::NewStub(channel),
                                               .cluster = v1::ClusterService::NewStub(channel)});
   }

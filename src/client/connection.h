@@ -45,7 +45,7 @@ class Connection {
 
   [[nodiscard]] const std::string& name() const { return name_; }
   // To begin a call with. Nothing is waited for.
-  [[nodiscard]] std::shared_ptr<v1::AccountService::Stub> accounts() const { return stub(&Line::accounts); }
+  [[nodiscard]] std::shared_ptr<grpc::Channel> channel() const { return line()->channel; }
   [[nodiscard]] std::shared_ptr<v1::MessageService::Stub> messages() const { return stub(&Line::messages); }
   [[nodiscard]] std::shared_ptr<v1::ClusterService::Stub> cluster() const { return stub(&Line::cluster); }
 
@@ -53,7 +53,6 @@ class Connection {
   struct Line {
     std::string target;
     std::shared_ptr<grpc::Channel> channel;
-    std::unique_ptr<v1::AccountService::Stub> accounts;
     std::unique_ptr<v1::MessageService::Stub> messages;
     std::unique_ptr<v1::ClusterService::Stub> cluster;
   };

@@ -23,10 +23,24 @@ struct Refused {
 // hours.
 struct Unknown {
   base::Error error;
-  std::string request_id;  // empty for LogIn, which has none
+  std::string request_id;  // empty where the method has none
 };
 
 template <class T>
 using WriteOutcome = std::variant<Done<T>, Refused, Unknown>;
+
+// The same where the answer is kept apart; `monostate`: done.
+using BareOutcome = std::variant<std::monostate, Refused, Unknown>;
+
+template <class T>
+[[nodiscard]] WriteOutcome<T> with_answer(const BareOutcome& outcome, T answer) {
+  if (const auto* const refused = std::get_if<Refused>(&outcome)) {
+    return *refused;
+  }
+  if (const auto* const unknown = std::get_if<Unknown>(&outcome)) {
+    return *unknown;
+  }
+  return Done<T>{std::move(answer)};
+}
 
 }  // namespace parley::client

@@ -201,6 +201,7 @@ class Watch::Impl {
               .reached = Reached::no};
     }
     v1::WatchRequest request;
+    request.set_all_events(start_.all_events);
     if (start_.after_position) {
       request.set_after_position(*start_.after_position);
       request.set_cluster_id(start_.cluster_id);

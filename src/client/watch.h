@@ -21,7 +21,7 @@ class WatchHandler {
   virtual ~WatchHandler() = default;
   // A node serves the stream; `position` is where it starts. Called at every reconnect.
   virtual void on_connected(const std::string& server, std::uint64_t position) = 0;
-  // A message, read, deleted, account_gone or heartbeat. Positions of all but heartbeats only rise.
+  // Any but a resync. Positions of all but heartbeats only rise.
   virtual void on_event(const v1::WatchResponse& event) = 0;
   // Events were missed (or it is another cluster): what was shown has to be read again. The stream goes on,
   // and has begun before this call, so nothing falls in between.
@@ -37,6 +37,7 @@ struct WatchStart {
   std::string cluster_id;                       // that the position is from
   // No word for this long, heartbeats included, and another node is asked.
   std::chrono::milliseconds silence_limit{6'000};
+  bool all_events = false;  // as in WatchRequest
 };
 
 class Watch {

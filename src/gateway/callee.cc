@@ -48,7 +48,8 @@ Callees all_callees() {
          .name = info.name,
          .kind = info.kind,
          .is_write = info.is_write,
-         .knows_admin = info.is_order || info.stays_here,
+         .knows_operator = info.is_order || info.stays_here || info.is_of_access,
+         .is_audited = info.is_of_access && info.is_write,
          .id = *service::find_method(info.service, info.name),
          .request = prototype(info.name, "Request"),
          .response = prototype(info.name, "Response")});

@@ -21,7 +21,8 @@ struct Callee {
   std::string_view name;
   service::MethodKind kind = service::MethodKind::unary;
   bool is_write = false;
-  bool knows_admin = false;                            // who comes over it needs no token
+  bool knows_operator = false;  // who comes over the admin socket needs no token
+  bool is_audited = false;
   service::MethodId id;                                // of the API; none: of health
   const google::protobuf::Message* request = nullptr;  // prototypes
   const google::protobuf::Message* response = nullptr;

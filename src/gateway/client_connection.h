@@ -40,7 +40,7 @@ enum class Speech : std::uint8_t { http1, http2, node };
 struct Accepted {
   std::uint64_t id = 0;
   std::unique_ptr<Socket> socket;
-  bool is_admin = false;  // it came over the admin socket
+  bool is_operator = false;  // it came over the admin socket
 };
 
 // What connections need of their gateway, and count there. Outlives them.

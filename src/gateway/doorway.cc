@@ -76,7 +76,7 @@ std::size_t max_connections(std::size_t wanted) {
 struct Doorway::State {
   struct Port {
     stream_descriptor listening;
-    bool is_admin = false;
+    bool is_operator = false;
     bool is_waiting = false;
   };
 
@@ -84,7 +84,7 @@ struct Doorway::State {
 
   void wait_for_clients(Port& port);
   void accept_all(Port& port);
-  void admit(int socket, bool is_admin);
+  void admit(int socket, bool is_operator);
   void serve_http(Accepted accepted);
   void refuse_http(Accepted accepted, unsigned status, const base::Error& why);
   void on_secured(Accepted accepted);
@@ -158,7 +158,7 @@ void Doorway::State::accept_all(Port& port) {
     const int socket =
         ::accept4(port.listening.native_handle(), nullptr, nullptr, SOCK_NONBLOCK | SOCK_CLOEXEC);
     if (socket >= 0) {
-      admit(socket, port.is_admin);
+      admit(socket, port.is_operator);
       continue;
     }
     if (errno == EAGAIN || errno == EWOULDBLOCK) {
@@ -172,15 +172,16 @@ void Doorway::State::accept_all(Port& port) {
   wait_for_clients(port);
 }
 
-void Doorway::State::admit(int socket, bool is_admin) {
-  Accepted accepted{.id = next_id, .socket = std::make_unique<Socket>(loop, socket), .is_admin = is_admin};
-  const std::size_t others = is_admin ? 0 : connections.size();  // an operator comes in however full it is
+void Doorway::State::admit(int socket, bool is_operator) {
+  Accepted accepted{
+      .id = next_id, .socket = std::make_unique<Socket>(loop, socket), .is_operator = is_operator};
+  const std::size_t others = is_operator ? 0 : connections.size();  // an operator comes in however full it is
   if (others >= connection_limit + home.limits.max_refused_connections) {
     return;  // those that linger over their refusal take files, too
   }
   find_dead_clients(socket);
   const auto id = next_id++;
-  if (gate && !is_admin) {
+  if (gate && !is_operator) {
     if (others < connection_limit) {  // to say why not would take a handshake
       connections.emplace(id, gate->admit(std::move(accepted)));
     }
@@ -339,13 +340,13 @@ void Doorway::begin() {
 
 void Doorway::open_admin(int listening) {
   state_->wait_for_clients(state_->ports.emplace_back(
-      State::Port{.listening = stream_descriptor(state_->loop.context(), listening), .is_admin = true}));
+      State::Port{.listening = stream_descriptor(state_->loop.context(), listening), .is_operator = true}));
 }
 
 void Doorway::close_admin() {
   boost::system::error_code ignored;
   for (auto& port : state_->ports) {
-    if (port.is_admin) {
+    if (port.is_operator) {
       port.listening.close(ignored);
     }
   }

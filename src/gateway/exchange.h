@@ -38,7 +38,9 @@ class Exchange {
   virtual ~Exchange() = default;
 
   // It came over the admin socket.
-  [[nodiscard]] virtual bool is_admin() const = 0;
+  [[nodiscard]] virtual bool is_operator() const = 0;
+  // Of the connection's other end; asks the kernel.
+  [[nodiscard]] virtual std::string other_host() const = 0;
 
   // Each request is answered once, by one of these two.
   virtual void respond(Response response) = 0;

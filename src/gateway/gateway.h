@@ -10,8 +10,10 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "base/address.h"
+#include "base/ip_network.h"
 #include "base/web_address.h"
 #include "gateway/encryption.h"
 #include "gateway/limits.h"
@@ -27,6 +29,7 @@ struct GatewayOptions {
   base::Address listen;                  // port 0: choose one
   std::optional<base::Address> clients;  // a second one, told to programs
   base::WebAddress advertise;            // as browsers reach it; empty host: as `listen`
+  std::vector<base::IpNetwork> proxies;  // believed about whom they bring
   GatewayLimits limits;
   Encryption encryption;
 };

@@ -40,7 +40,8 @@ class Http1Connection final : public ClientConnection,
   void on_due(Time now) override;
 
   // Exchange
-  [[nodiscard]] bool is_admin() const override { return accepted_.is_admin; }
+  [[nodiscard]] bool is_operator() const override { return accepted_.is_operator; }
+  [[nodiscard]] std::string other_host() const override { return accepted_.socket->other_host(); }
   void respond(Response response) override;
   void begin_stream(StreamStart start) override;
   void keep(std::unique_ptr<service::StreamHandle> handle) override;

@@ -37,7 +37,8 @@ class Http2Connection final : public ClientConnection, public std::enable_shared
   void on_due(Time now) override;
 
   // For its streams.
-  [[nodiscard]] bool is_admin() const { return accepted_.is_admin; }
+  [[nodiscard]] bool is_operator() const { return accepted_.is_operator; }
+  [[nodiscard]] std::string other_host() const { return accepted_.socket->other_host(); }
   [[nodiscard]] nghttp2_session* session() const { return session_.get(); }
   // Something is to be sent, at the end of this turn.
   void touch();

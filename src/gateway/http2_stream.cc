@@ -213,7 +213,10 @@ void Http2Stream::on_due(Time now) {
 
 // ---- out ----
 
-bool Http2Stream::is_admin() const { return connection_ != nullptr && connection_->is_admin(); }
+std::string Http2Stream::other_host() const {
+  return connection_ != nullptr ? connection_->other_host() : "";
+}
+bool Http2Stream::is_operator() const { return connection_ != nullptr && connection_->is_operator(); }
 
 void Http2Stream::respond(Response response) {
   if (!is<Answering>() && !(is<Reading>() && has_head_)) {

@@ -45,7 +45,8 @@ class Http2Stream final : public Exchange, public std::enable_shared_from_this<H
   void on_due(Time now);
 
   // Exchange
-  [[nodiscard]] bool is_admin() const override;
+  [[nodiscard]] bool is_operator() const override;
+  [[nodiscard]] std::string other_host() const override;
   void respond(Response response) override;
   void begin_stream(StreamStart start) override;
   void keep(std::unique_ptr<service::StreamHandle> handle) override;

@@ -2,10 +2,12 @@
 
 #include <fmt/format.h>
 
+#include <spdlog/spdlog.h>
 #include <algorithm>
 #include <array>
 #include <utility>
 
+#include "gateway/client_address.h"
 #include "gateway/connect.h"
 #include "service/readiness.h"
 #include "service/refusals.h"
@@ -157,7 +159,7 @@ void Router::wait(const std::shared_ptr<Exchange>& exchange, Request request) {
 // What browsers ask, or others as they do.
 void Router::handle_web(const std::shared_ptr<Exchange>& exchange, Request request) {
   refresh_origins();
-  const auto verdict = exchange->is_admin() ? Origins::Verdict::welcome : origins_->judge(request);
+  const auto verdict = exchange->is_operator() ? Origins::Verdict::welcome : origins_->judge(request);
   if (verdict == Origins::Verdict::foreign_host) {
     exchange->respond(foreign_host(request));
   } else if (verdict == Origins::Verdict::foreign_origin) {
@@ -258,11 +260,23 @@ void Router::call(const std::shared_ptr<Exchange>& exchange, const Called& calle
 
 service::CallContext Router::context_of(const Exchange& exchange, const Callee& callee,
                                         const Request& request,
-                                        const std::optional<node::Deadline>& deadline) const {
-  return {.authorization = std::string(request.header("authorization")),
-          .deadline = deadline,
-          .executor = loop_,
-          .is_admin = callee.knows_admin && exchange.is_admin()};
+                                        const std::optional<node::Deadline>& deadline) {
+  service::CallContext context{.authorization = std::string(request.header("authorization")),
+                               .deadline = deadline,
+                               .executor = loop_,
+                               .is_operator = callee.knows_operator && exchange.is_operator()};
+  if (callee.is_audited) {
+    context.address = client_address(exchange.other_host(), request, options_.proxies);
+    if (options_.proxies.empty() && request.has_header("x-forwarded-for") &&
+        !std::exchange(has_told_of_proxy_, true)) {
+      spdlog::warn(
+          "{0} seems to be a proxy. If it is yours, say --proxies {0}: until then, all behind it share one "
+          "budget of wrong passwords",
+          context.address);
+    }
+    context.user_agent = request.header("user-agent").substr(0, node::kMaxUserAgentBytes);
+  }
+  return context;
 }
 
 std::shared_ptr<service::Outbox> Router::begin_stream(const std::shared_ptr<Exchange>& exchange,

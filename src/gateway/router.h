@@ -69,7 +69,7 @@ class Router final : public RequestHandler {
                                                               const std::optional<node::Deadline>& deadline);
   [[nodiscard]] service::CallContext context_of(const Exchange& exchange, const Callee& callee,
                                                 const Request& request,
-                                                const std::optional<node::Deadline>& deadline) const;
+                                                const std::optional<node::Deadline>& deadline);
   [[nodiscard]] Response look_up(const Request& request);
   [[nodiscard]] Response ready() const;
   [[nodiscard]] Response metrics();
@@ -87,6 +87,7 @@ class Router final : public RequestHandler {
   EventEncoder events_;
   Page page_{embedded_page()};
   SharedPage crowded_metrics_;
+  bool has_told_of_proxy_ = false;
 };
 
 }  // namespace parley::gateway

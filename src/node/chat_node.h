@@ -18,6 +18,7 @@
 #include "chat/event.h"
 #include "chat/reader.h"
 #include "chat/result.h"
+#include "chat/search_index.h"
 #include "chat/token.h"
 #include "node/api_call.h"
 #include "node/cluster_order.h"
@@ -79,6 +80,19 @@ class BackupSink {
   // `is_stale`: no majority could say that this node had all. False: nobody takes it any more.
   [[nodiscard]] virtual bool on_piece(std::string bytes, base::Position position, bool is_stale) = 0;
   virtual void on_end(const base::Result<void>& end) = 0;
+};
+
+struct Found {
+  chat::Page<chat::Hit> hits;
+  bool is_complete = false;  // the index has all of that state
+  base::Position position;
+};
+struct Search {
+  chat::SessionHash session;
+  chat::SearchQuery query;
+  chat::PageRequest page;
+  Deadline deadline;
+  std::move_only_function<void(base::Result<Found>)> done;
 };
 
 struct PeerView {
@@ -167,6 +181,12 @@ class ChatNode {
   virtual void read(ReadMode mode, Deadline deadline, ReadCallback done) = 0;
   [[nodiscard]] virtual std::unique_ptr<Subscription> watch(const WatchStart& start,
                                                             std::shared_ptr<WatchSink> sink) = 0;
+  // In a state that has at least what any read before it saw.
+  virtual void search(Search search) {
+    search.done(
+        std::unexpected(base::refused(base::Code::unimplemented, "NO_SEARCH", "This node keeps no index.")));
+  }
+  [[nodiscard]] virtual bool is_present(chat::AccountId /*account*/) const { return false; }
 
   // Has the leader's service answer, whoever leads until the deadline. RESOURCE_EXHAUSTED if too many are
   // under way.

@@ -64,6 +64,6 @@ struct PrepareStop {};
 using CoreEvent =
     std::variant<PendingWritePtr, PendingRead, PendingCallPtr, PeerSaid, HelloHeard, LinkUp, LinkDown,
                  Refused, Persisted, Fetched, GivenBack, WriteResults, CannotApply, NodesKnown, PrepareStop,
-                 StateCopied, PieceKept, StatePlaced, TakingFailed, PendingOrder, RoomSeen, StateCounted>;
+                 StateCopied, PieceKept, StatePlaced, TakingFailed, PendingOrder, SpaceSeen, StateCounted>;
 
 }  // namespace parley::node

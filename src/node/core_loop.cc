@@ -275,7 +275,7 @@ void CoreLoop::on_raft(const raft::Member& from, const RaftMessage& message) {
     is_answer ? room_.heard(from, message.room) : room_.told(message.room);
   }
   if (is_answer) {
-    member_keeper_.is_sound(from.id, message.room < Room::little && !message.is_unfit);
+    member_keeper_.is_sound(from.id, message.room < Space::little && !message.is_unfit);
   }
   if (leader && *leader == from) {
     leadership_.heard_leader(now_);
@@ -502,13 +502,13 @@ void CoreLoop::mind_room() {
   room_.told(room_.of_majority(log_.core()));
   tell_writes_of_room();
   state_.room_is(room_.own());
-  member_keeper_.is_sound(self_.id, room_.own() < Room::little && !apply_trouble_.needs_state);
+  member_keeper_.is_sound(self_.id, room_.own() < Space::little && !apply_trouble_.needs_state);
 }
 
 // Before each batch: what the status says of full disks holds for the next write.
 void CoreLoop::tell_writes_of_room() {
   std::string why = room_.why_refused(log_.core());
-  const Room room = why.empty() ? Room::plenty : room_.of_majority(log_.core());
+  const Space room = why.empty() ? Space::plenty : room_.of_majority(log_.core());
   writes_.room_is(room, std::move(why));
 }
 

@@ -29,7 +29,7 @@
 #include "node/memory_keeper.h"
 #include "node/raft_log.h"
 #include "node/read_router.h"
-#include "node/room_keeper.h"
+#include "node/space_keeper.h"
 #include "node/state_comparison.h"
 #include "node/state_keeper.h"
 #include "node/state_ports.h"
@@ -150,7 +150,7 @@ class CoreLoop final : private RaftWorld {
   void on(StatePlaced& placed);
   void on(TakingFailed& failed);
   void on(PrepareStop& prepare);
-  void on(RoomSeen& seen) { room_.saw(std::move(seen)); }
+  void on(SpaceSeen& seen) { room_.saw(std::move(seen)); }
   void on_message(const raft::Member& from, PeerMessage& message);
   void on_raft(const raft::Member& from, const RaftMessage& message);
   [[nodiscard]] bool asks_to_join(const Hello& hello) const;
@@ -201,7 +201,7 @@ class CoreLoop final : private RaftWorld {
   StateKeeper state_;
   MemberKeeper member_keeper_;
   MemoryKeeper memory_;
-  RoomKeeper room_;
+  SpaceKeeper room_;
   CommonCommand common_command_;
   StateComparison comparison_;
   LeadershipLog leadership_;

@@ -107,13 +107,13 @@ NodeStatus CoreLoop::make_status() const {
   }
   status.writable = status_.is_leader ? log_.status().can_commit
                                       : raft_status.leader && links_.contains(raft_status.leader->id);
-  status.are_disks_full = room_.of_majority(log_.core()) >= Room::little;
+  status.are_disks_full = room_.of_majority(log_.core()) >= Space::little;
   status.writable = status.writable && !status.are_disks_full;
   status.newest_common_command = common_command_.of(raft_status.configuration, self_, 0);
   status.newest_common_of_heard = common_command_.of(raft_status.configuration, self_, chat::kNewestCommand);
   status.leader_changes = leadership_.changes();
   status.trouble = trouble();
-  status.is_disk_full = room_.own() >= Room::little;
+  status.is_disk_full = room_.own() >= Space::little;
   status.alarm = comparison_.alarm();
   status.differing_nodes = comparison_.differing_nodes();
   status.is_removed = is_removed_;

@@ -11,7 +11,14 @@ std::size_t size_bytes(const chat::Event& event) {
   constexpr std::size_t kFixed_bytes = 256;
   std::size_t bytes = kFixed_bytes + event.audience.size() * sizeof(chat::AccountId);
   if (const auto* sent = std::get_if<chat::MessageSent>(&event.what)) {
-    bytes += sent->message.body.size();
+    bytes += sent->message.size_bytes() - kFixed_bytes;
+  }
+  if (const auto* changed = std::get_if<chat::MessageChanged>(&event.what)) {
+    bytes += changed->message.size_bytes();
+  }
+  // A list of members counts where it is new.
+  if (const auto* changed = std::get_if<chat::RoomChanged>(&event.what); changed != nullptr && event.room) {
+    bytes += changed->room.topic.size() + event.room->size() * sizeof(chat::Listener);
   }
   if (const auto* read = std::get_if<chat::MessagesRead>(&event.what)) {
     bytes += 8 * read->message_ids.size();
@@ -22,12 +29,43 @@ std::size_t size_bytes(const chat::Event& event) {
   return bytes;
 }
 
+auto* message_in(auto& event) {
+  auto* const sent = std::get_if<chat::MessageSent>(&event.what);
+  auto* const changed = std::get_if<chat::MessageChanged>(&event.what);
+  return sent != nullptr ? &sent->message : changed != nullptr ? &changed->message : nullptr;
+}
+
 }  // namespace
+
+void EventRing::forget_text(const chat::Message& retracted) {
+  for (auto it = events_.rbegin(); it != events_.rend() && (*it)->position.value() >= retracted.id.value();
+       ++it) {
+    const chat::Message* const held = message_in(**it);
+    const bool quotes = held != nullptr && held->details && held->details->reply_to.id == retracted.id;
+    if (!quotes && (held == nullptr || held->id != retracted.id)) {
+      continue;
+    }
+    chat::Event event = **it;
+    if (quotes) {
+      chat::MessageDetails details = *held->details;
+      details.reply_to.text = retracted.body;
+      message_in(event)->details = chat::SharedDetails(std::move(details));
+    } else {
+      *message_in(event) = retracted;
+    }
+    bytes_ = bytes_ - size_bytes(**it) + size_bytes(event);
+    *it = std::make_shared<const chat::Event>(std::move(event));
+  }
+}
 
 void EventRing::push(base::Position applied, std::vector<chat::SharedEvent> events) {
   for (chat::SharedEvent& event : events) {
     base::ensure(event->position > end_ || (!events_.empty() && event->position == events_.back()->position),
                  "events come in order of position, each position once");
+    if (const auto* changed = std::get_if<chat::MessageChanged>(&event->what);
+        changed != nullptr && changed->change == chat::MessageChange::retract) {
+      forget_text(changed->message);
+    }
     bytes_ += size_bytes(*event);
     events_.push_back(std::move(event));
   }

@@ -26,6 +26,9 @@ class EventRing {
   [[nodiscard]] std::vector<chat::SharedEvent> after(base::Position after) const;
 
  private:
+  // Who resumes from before a message that was deleted for all does not get to read it.
+  void forget_text(const chat::Message& retracted);
+
   const std::size_t max_events_;
   const std::size_t max_bytes_;
   base::Position floor_;

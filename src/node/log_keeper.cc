@@ -22,9 +22,9 @@ raft::Index slowest(const raft::Core& core) {
 
 }  // namespace
 
-void LogKeeper::room_is(Room room) {
+void LogKeeper::room_is(Space room) {
   retention_ = usual_;
-  if (room >= Room::scarce) {
+  if (room >= Space::scarce) {
     retention_.keep_bytes = std::min(usual_.keep_bytes, kLeastBytes);
     retention_.most_bytes = std::min(usual_.most_bytes, 2 * kLeastBytes);
   }

@@ -7,8 +7,8 @@
 #include <functional>
 #include <optional>
 
-#include "node/room.h"
 #include "node/snapshot_giver.h"
+#include "node/space.h"
 #include "raft/core.h"
 
 namespace parley::node {
@@ -28,7 +28,7 @@ class LogKeeper {
   explicit LogKeeper(LogRetention retention) : usual_(retention), retention_(retention) {}
 
   // Of this node's disks.
-  void room_is(Room room);
+  void room_is(Space room);
 
   // Up to where the log may go now; nothing: too little to be worth it. `synced`: what the state has on its
   // disk. `given`: a snapshot for others, which the log must follow.

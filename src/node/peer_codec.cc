@@ -281,7 +281,7 @@ RaftMessage get(wire::RaftMessage& in) {
           .wall_unix_ms = in.wall_unix_ms(),
           .stored = get(in.stored()),
           .is_unfit = in.is_unfit(),
-          .room = static_cast<Room>(std::min(in.room(), static_cast<std::uint32_t>(Room::none)))};
+          .room = static_cast<Space>(std::min(in.room(), static_cast<std::uint32_t>(Space::none)))};
 }
 
 // ---- writes ----
@@ -328,7 +328,7 @@ void put(const chat::CommandResult& result, wire::PeerCommandResult& out) {
   out.set_server_time_unix_ms(result.server_time_unix_ms);
 }
 chat::CommandResult get(wire::PeerCommandResult& in) {
-  require(in.verdict() <= static_cast<std::uint32_t>(chat::Verdict::created_before),
+  require(in.verdict() <= static_cast<std::uint32_t>(chat::kNewestVerdict),
           "a verdict that this version does not know");
   chat::CommandResult result{.verdict = static_cast<chat::Verdict>(in.verdict()),
                              .position = base::Position(in.position()),
@@ -415,13 +415,19 @@ void put(const ForwardCall& forward, wire::ForwardCall& out) {
   out.set_method(forward.call.method);
   out.set_request(forward.call.request.view().data(), forward.call.request.size_bytes());
   out.set_authorization(forward.call.authorization);
+  out.set_address(forward.call.address);
+  out.set_user_agent(forward.call.user_agent);
+  out.set_is_operator(forward.call.is_operator);
 }
 ForwardCall get(wire::ForwardCall& in) {
   ForwardCall forward{.forward_id = in.forward_id(),
                       .deadline_ms = in.deadline_ms(),
                       .call = {.method = std::move(*in.mutable_method()),
                                .request = base::Payload(std::move(*in.mutable_request())),
-                               .authorization = std::move(*in.mutable_authorization())}};
+                               .authorization = std::move(*in.mutable_authorization()),
+                               .address = in.address(),
+                               .user_agent = in.user_agent(),
+                               .is_operator = in.is_operator()}};
   require(is_within_limits(forward.call), "a call that is larger than any client's");
   return forward;
 }
@@ -525,7 +531,12 @@ void put(const PeerMessage& message, wire::PeerMessage& out) {
                    w.set_term(m.term.value());
                  },
                  [&](const PeersStored& m) { put(m.places, *out.mutable_peers_stored()->mutable_places()); },
-                 [&](const StateReport& m) { put(m, *out.mutable_state_report()); }},
+                 [&](const StateReport& m) { put(m, *out.mutable_state_report()); },
+                 [&](const Presence& m) {
+                   wire::Presence& w = *out.mutable_presence();
+                   std::ranges::for_each(m.accounts,
+                                         [&w](chat::AccountId id) { w.add_accounts(id.value()); });
+                 }},
       message);
 }
 
@@ -570,6 +581,9 @@ PeerMessage get(wire::PeerMessage& in) {
       return PeersStored{get(in.peers_stored().places())};
     case wire::PeerMessage::kStateReport:
       return get(in.state_report());
+    case wire::PeerMessage::kPresence:
+      return Presence{
+          std::vector<chat::AccountId>(in.presence().accounts().begin(), in.presence().accounts().end())};
     case wire::PeerMessage::KIND_NOT_SET:
       break;
   }
@@ -622,7 +636,8 @@ std::size_t estimated_size_bytes(const PeerMessage& message) {
       bytes += payload_bytes(*error);
     }
   } else if (const auto* call = std::get_if<ForwardCall>(&message)) {
-    bytes += call->call.method.size() + call->call.request.size_bytes() + call->call.authorization.size();
+    bytes += call->call.method.size() + call->call.request.size_bytes() + call->call.authorization.size() +
+             call->call.address.size() + call->call.user_agent.size();
   } else if (const auto* answer = std::get_if<CallReply>(&message)) {
     if (const auto* response = std::get_if<base::Payload>(&answer->answer)) {
       bytes += response->size_bytes();
@@ -632,6 +647,8 @@ std::size_t estimated_size_bytes(const PeerMessage& message) {
     }
   } else if (const auto* piece = std::get_if<SnapshotPiece>(&message)) {
     bytes += piece->data.size_bytes();
+  } else if (const auto* presence = std::get_if<Presence>(&message)) {
+    bytes += 10 * presence->accounts.size();
   } else if (const auto* hello = std::get_if<Hello>(&message)) {
     bytes += payload_bytes(*hello);
   } else if (const auto* request = std::get_if<JoinRequest>(&message)) {

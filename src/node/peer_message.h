@@ -13,7 +13,7 @@
 #include "chat/result.h"
 #include "chat/state_machine.h"
 #include "node/api_call.h"
-#include "node/room.h"
+#include "node/space.h"
 #include "raft/message.h"
 #include "raft/stored_places.h"
 #include "raft/types.h"
@@ -55,13 +55,13 @@ struct Speaker {
 };
 
 // Carries the wall clock of the sender with a HeartbeatResponse (0 otherwise): a leader stamps commands with
-// the median of its last quorum round. Heartbeats and their answers tell of room on disks, too (RoomKeeper).
+// the median of its last quorum round. Heartbeats and their answers tell of room on disks, too (SpaceKeeper).
 struct RaftMessage {
   raft::Message message;
   std::int64_t wall_unix_ms = 0;
   std::vector<raft::StoredPlace> stored{};  // what the sender knows of members (rule 14)
   bool is_unfit = false;                    // with a HeartbeatResponse: the sender could not lead now
-  Room room = Room::plenty;
+  Space room = Space::plenty;
   bool operator==(const RaftMessage&) const = default;
 };
 
@@ -172,8 +172,14 @@ struct StateReport {
   bool operator==(const StateReport&) const = default;
 };
 
+// Who has a watch at the sender, by id. Only to who knows rooms.
+struct Presence {
+  std::vector<chat::AccountId> accounts;
+  bool operator==(const Presence&) const = default;
+};
+
 using PeerMessage =
     std::variant<Hello, RaftMessage, FoundingOffer, ForwardWrite, ForwardReply, ForwardCall, CallReply,
-                 SnapshotRequest, SnapshotPiece, JoinRequest, Removal, PeersStored, StateReport>;
+                 SnapshotRequest, SnapshotPiece, JoinRequest, Removal, PeersStored, StateReport, Presence>;
 
 }  // namespace parley::node

@@ -19,9 +19,11 @@
 #include "node/intake.h"
 #include "node/log_fetcher.h"
 #include "node/node_folder.h"
+#include "node/presence_board.h"
 #include "node/reader_pool.h"
-#include "node/room_watch.h"
+#include "node/searcher.h"
 #include "node/snapshot_thread.h"
+#include "node/space_watch.h"
 #include "node/state_file.h"
 #include "node/status_board.h"
 
@@ -35,6 +37,7 @@ static_assert(kCoreQueue > ReplicaLimits().max_writes + ReplicaLimits().max_read
                                ReplicaLimits().max_peer_messages + ReplicaLimits().max_calls);
 static_assert(kApplyQueue > ReplicaLimits().max_reads);
 constexpr std::chrono::milliseconds kHandOverTime{500};
+constexpr std::uint64_t kSpaceForSearchBytes = 64UL * 1024 * 1024;
 
 SteadyTime steady_now() { return std::chrono::steady_clock::now(); }
 
@@ -76,6 +79,12 @@ class RunningReplica final : public Replica,
                                                     std::shared_ptr<WatchSink> sink) override {
     return hub_.watch(start, std::move(sink));
   }
+  void search(Search search) override {
+    searcher_ ? searcher_->submit(std::move(search)) : ChatNode::search(std::move(search));
+  }
+  [[nodiscard]] bool is_present(chat::AccountId account) const override {
+    return presence_.has(account, steady_now());
+  }
   void call_leader(CallToLeader call, ApiCallback done) override {
     intake_.call_leader(std::move(call), std::move(done));
   }
@@ -98,6 +107,11 @@ class RunningReplica final : public Replica,
   void on_messages(const Speaker& from, std::vector<PeerMessage> messages) override {
     if (!admission_.may_speak(from)) {
       return;
+    }
+    for (PeerMessage& message : messages) {
+      if (auto* const presence = std::get_if<Presence>(&message)) {  // to the core it means nothing
+        presence_.note(from.member.id, std::move(*presence), steady_now());
+      }
     }
     intake_.messages(from.member, std::move(messages));
   }
@@ -176,6 +190,7 @@ class RunningReplica final : public Replica,
   void read_applied(ReadCallback done) override { intake_.read_applied(std::move(done)); }
   [[nodiscard]] AsOf as_of() const override;
   [[nodiscard]] bool is_writable() const override { return board_.is_writable(); }
+  void are_present(std::vector<chat::AccountId>&& accounts) override;
 
   void post(CoreEvent event);
   void on_snapshot(SnapshotFiles::Outcome outcome);
@@ -206,8 +221,10 @@ class RunningReplica final : public Replica,
   CoreInbox inbox_;
   ApplyQueue apply_queue_;
   Intake intake_;
-  RoomWatch room_;
+  SpaceWatch room_;
   ReaderPool readers_;
+  PresenceBoard presence_;
+  std::optional<Searcher> searcher_;
   WatchHub hub_;
   DiskWriter disk_;
   LogFetcher fetcher_;
@@ -235,7 +252,7 @@ RunningReplica::RunningReplica(ReplicaOptions options, wal::FileSystem& files, O
       intake_(options_.limits, board_, inbox_, apply_queue_),
       room_(
           files, options_.data_folder, [this] { return progress_.reusable_bytes.load(); },
-          [this](RoomSeen seen) { post(std::move(seen)); }),
+          [this](SpaceSeen seen) { post(std::move(seen)); }),
       readers_(state_file_, options_.limits.reader_threads, options_.limits.max_reads, freshness_, progress_,
                [this](base::Position position) { return is_in_log(position); }),
       hub_(*this, options_.limits.watch, folder_.applied()),
@@ -260,6 +277,11 @@ RunningReplica::RunningReplica(ReplicaOptions options, wal::FileSystem& files, O
       loop_(make_core(), folder_.founding, folder_.last_stamp, loop_options(), *this, admission_, progress_,
             intake_.write_places(), steady_now()),
       apply_thread_(apply_queue_, applier_) {
+  if (options_.has_search) {
+    searcher_.emplace(state_file_, progress_,
+                      Searcher::Ports{[this] { return board_.cluster_id(); },
+                                      [this] { return !room_.why_not(kSpaceForSearchBytes); }});
+  }
   // What the loop said while it was made, it said before the transport could hear it.
   transport_.start(hello(folder_.cluster_id()), *this);
   apply_thread_.begin();
@@ -289,6 +311,9 @@ void RunningReplica::end(Farewell farewell) {
   }
   fetcher_.stop();
   snapshots_.stop();
+  if (searcher_) {
+    searcher_->stop();
+  }
   backups_.stop();
   room_.stop();
   call_server_.stop();
@@ -400,6 +425,9 @@ NodeStatus RunningReplica::status() const {
 
 std::expected<void, std::string> RunningReplica::on_hello(const Hello& hello) {
   auto admitted = admission_.check(hello);
+  if (admitted) {
+    presence_.heard(hello);
+  }
   // Its addresses, and whether it has state, are worth knowing in either case.
   if (hello.self.id != self_.id) {
     post(HelloHeard{hello, admitted.has_value()});
@@ -508,6 +536,17 @@ bool RunningReplica::is_in_log(base::Position position) const {
   }
   const auto entries = folder_.log.read(position, 1);
   return entries && !entries->empty();
+}
+
+void RunningReplica::are_present(std::vector<chat::AccountId>&& accounts) {
+  if (accounts.empty()) {
+    return;
+  }
+  for (const base::NodeId peer : presence_.listeners()) {
+    [[maybe_unused]] const bool sent = transport_.send(peer, Presence{accounts});
+  }
+  transport_.flush();
+  presence_.note(self_.id, {std::move(accounts)}, steady_now());
 }
 
 AsOf RunningReplica::as_of() const {

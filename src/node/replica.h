@@ -63,6 +63,7 @@ struct ReplicaOptions {
   wal::Options log{.recovered_tail_bytes = limits.flow.max_cached_bytes,
                    .left_free_bytes = 16ULL * 1024 * 1024};
   std::string sqlite_vfs;                   // empty: the default one
+  bool has_search = false;                  // its index is on the real disk, whatever the VFS
   std::shared_ptr<CoreThread> core_thread;  // none: one of its own
   // Empty: the system's clock. Tests move it.
   std::function<std::int64_t()> wall_clock;

@@ -10,7 +10,7 @@
 
 #include "base/crc32c.h"
 #include "chat/state_inspection.h"
-#include "node/room.h"
+#include "node/space.h"
 
 namespace parley::node {
 namespace {

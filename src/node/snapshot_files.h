@@ -16,6 +16,8 @@ namespace parley::node {
 
 // Left by a node that was removed from its cluster.
 inline constexpr const char* kRemovedFile = "removed";
+// chat::SearchIndex
+inline constexpr const char* kSearchFile = "search.db";
 // Left by a node whose log had lost some: what else is there is of no use.
 inline constexpr const char* kBeginAnewFile = "begin-anew";
 // What became of that, once the folder is empty, until the cluster is heard: it must not found another.

@@ -33,7 +33,7 @@ class StateKeeper {
     taker_.want(wanted.from, wanted.point.index, now);
   }
   void on_trouble(const ApplyTrouble& trouble) { trouble_ = trouble; }
-  void room_is(Room room) { keeper_.room_is(room); }
+  void room_is(Space room) { keeper_.room_is(room); }
 
   void on_request(const raft::Member& from, const SnapshotRequest& request, SteadyTime now) {
     giver_.on_request(from, request, log_.core(), now);

@@ -23,6 +23,30 @@ bool ends(const chat::SessionsEnded& ended, const chat::SessionHash& session) {
   return std::ranges::find(ended.sessions, session) != ended.sessions.end();
 }
 
+// Those of `by_account` that an event is for. Of a room and the watches, the shorter list is walked.
+void for_each_watch(const chat::Event& event, const auto& by_account, const auto& give) {
+  const auto give_to = [&](chat::AccountId account) {
+    for (auto [it, end] = by_account.equal_range(account); it != end; ++it) {
+      give(*it->second);
+    }
+  };
+  if (event.is_for_everybody() || (event.room && event.room->size() >= by_account.size())) {
+    for (const auto& [account, watch] : by_account) {
+      if (event.is_for(account)) {
+        give(*watch);
+      }
+    }
+  } else if (event.room) {
+    for (const chat::Listener& member : *event.room) {
+      if (event.is_for(member)) {
+        give_to(member.account);
+      }
+    }
+  } else {
+    std::ranges::for_each(event.audience, give_to);
+  }
+}
+
 }  // namespace
 
 class WatchHub::Handle final : public Subscription {
@@ -241,12 +265,7 @@ void WatchHub::give_all(std::span<const chat::SharedEvent> events, std::span<con
     }
   }
   for (const chat::SharedEvent& event : events) {
-    for (const chat::AccountId account : event->audience) {
-      const auto [begin, end] = by_account.equal_range(account);
-      for (auto it = begin; it != end; ++it) {
-        give(*it->second, event);
-      }
-    }
+    for_each_watch(*event, by_account, [&](Watch& watch) { give(watch, event); });
   }
 }
 
@@ -257,15 +276,11 @@ void WatchHub::deliver(const std::vector<chat::SharedEvent>& events) {
   for (const chat::SharedEvent& event : events) {
     // A session that has ended gets nothing more of a replay either.
     const bool ends_sessions = std::holds_alternative<chat::SessionsEnded>(event->what);
-    for (const chat::AccountId account : event->audience) {
-      const auto [begin, end] = watches_.equal_range(account);
-      for (auto it = begin; it != end; ++it) {
-        Watch& watch = *it->second;
-        if (watch.stage == WatchStage::live || (ends_sessions && !watch.checked_at.is_none())) {
-          give(watch, event);
-        }
+    for_each_watch(*event, watches_, [&](Watch& watch) {
+      if (watch.stage == WatchStage::live || (ends_sessions && !watch.checked_at.is_none())) {
+        give(watch, event);
       }
-    }
+    });
   }
 }
 
@@ -337,13 +352,18 @@ bool WatchHub::heartbeat(Watch& watch) {
 void WatchHub::beat() {
   next_heartbeat_ = std::chrono::steady_clock::now() + limits_.heartbeat;
   leave_gone();
+  std::vector<chat::AccountId> present;
   for (const auto& [account, watch] : watches_) {
+    if (watch->stage != WatchStage::ended && (present.empty() || present.back() != account)) {
+      present.push_back(account);
+    }
     // Who comes with another cluster's position hears of no position of ours before the resync: cut off in
     // between, it would come again as one of ours, with a position of theirs.
     if (!watch->is_foreign) {
       heartbeat(*watch);
     }
   }
+  world_.are_present(std::move(present));
   for (const WatchPtr& watch : std::exchange(stuck_, {})) {
     if (watch->stage == WatchStage::replaying) {
       check(watch);

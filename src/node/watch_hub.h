@@ -56,6 +56,8 @@ class WatchHub {
     virtual void read_applied(ReadCallback done) = 0;
     [[nodiscard]] virtual AsOf as_of() const = 0;  // its position is not looked at
     [[nodiscard]] virtual bool is_writable() const = 0;
+    // Who has a watch here, by id; with each heartbeat.
+    virtual void are_present(std::vector<chat::AccountId>&& /*accounts*/) {}
   };
 
   // `applied`: where this process begins to apply.

@@ -32,6 +32,9 @@ void refuse(PendingWrite& write, base::Error error) {
 // Of the state, once it is swept: what others write next finds its place there.
 bool makes_room(std::string_view bytes) {
   const auto command = chat::decode_command(bytes);
+  if (const auto* const guess = command ? std::get_if<chat::WrongPassword>(&*command) : nullptr) {
+    return guess->is_for_deletion;  // rule 18
+  }
   return command && (std::holds_alternative<chat::DeleteMessages>(*command) ||
                      std::holds_alternative<chat::DeleteAccount>(*command));
 }
@@ -86,13 +89,13 @@ void WriteRouter::submit(PendingWritePtr write, SteadyTime now) {
   flush(now);
 }
 
-void WriteRouter::room_is(Room room, std::string why) {
+void WriteRouter::room_is(Space room, std::string why) {
   room_ = room;
   why_no_room_ = std::move(why);
 }
 
 std::optional<base::Error> WriteRouter::lacks_room(std::string_view command) const {
-  if (room_ < Room::little || (room_ == Room::little && makes_room(command))) {
+  if (room_ < Space::little || (room_ == Space::little && makes_room(command))) {
     return std::nullopt;
   }
   base::Error error = base::refused(base::Code::resource_exhausted, "DISK_FULL", why_no_room_);

@@ -25,7 +25,7 @@
 #include "node/ordered_log.h"
 #include "node/peer_message.h"
 #include "node/pending.h"
-#include "node/room.h"
+#include "node/space.h"
 
 namespace parley::node {
 
@@ -55,8 +55,8 @@ class WriteRouter {
   void on_reply(const raft::Member& from, ForwardReply reply);
   void on_link_up(SteadyTime now);
   void on_link_down(const raft::Member& peer, SteadyTime now);
-  // The leader takes nothing more of clients. Room::little: but what makes room. `why`: for them.
-  void room_is(Room room, std::string why);
+  // The leader takes nothing more of clients. Space::little: but what makes room. `why`: for them.
+  void room_is(Space room, std::string why);
   // After LogOutput::status_changed.
   void on_status(const LogStatus& status, SteadyTime now);
   // Committed entries, each with who waits for it.
@@ -100,7 +100,7 @@ class WriteRouter {
   const WriteLimits limits_;
   LogStatus status_;
   std::optional<SteadyTime> leaderless_since_;
-  Room room_ = Room::plenty;
+  Space room_ = Space::plenty;
   std::string why_no_room_;
   std::deque<PendingWritePtr> waiting_;
   std::deque<Proposed> proposed_;  // in order of position, all of one term

@@ -1,4 +1,4 @@
-// register, login, logout, passwd, delete-account, users.
+// register, login, logout, passwd, reset-password, delete-account, users.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -53,7 +53,8 @@ auto with_password(const Password& password, const std::string& request_id, cons
   return outcome;
 }
 
-ExitCode register_account(Session& session, const std::string& name, const std::string& request_id) {
+ExitCode register_account(Session& session, const std::string& name, const std::string& invitation,
+                          const std::string& request_id) {
   if (const auto good = check_name(name); !good) {
     return session.fail(good.error());
   }
@@ -66,6 +67,7 @@ ExitCode register_account(Session& session, const std::string& name, const std::
   }
   v1::CreateAccountRequest request;
   request.set_name(name);
+  request.set_invitation(invitation);
   request.set_password(*password);
   request.set_request_id(request_id);
   client::WriteOutcome<v1::CreateAccountResponse> outcome;
@@ -187,6 +189,26 @@ ExitCode change_password(Session& session, const std::string& request_id) {
   });
 }
 
+ExitCode reset_password(Session& session, const std::string& code, const std::string& request_id) {
+  const auto password = read_new_password(session.password_from(), "New password: ");
+  if (!password) {
+    return session.fail(password.error());
+  }
+  v1::ResetPasswordRequest request;
+  request.set_code(code);
+  request.set_new_password(*password);
+  request.set_request_id(request_id);
+  Progress progress("setting the password");
+  auto call = session.call(progress);
+  call.unknown_before = !request_id.empty();
+  const auto outcome = session.client().write<v1::ResetPasswordResponse>(request, call);
+  progress.end();
+  return session.finish(outcome, [&session](const v1::ResetPasswordResponse&) {
+    print_line(
+        fmt::format("password set, and all sessions have ended; now: {} login NAME", session.program()));
+  });
+}
+
 ExitCode delete_account(Session& session, const std::string& request_id) {
   if (!session.is_logged_in()) {
     return ExitCode::refused;
@@ -275,13 +297,20 @@ ExitCode list_users(Session& session, const UsersOptions& options) {
 
 void add_account_commands(Command& program) {
   const auto name = std::make_shared<std::string>();
+  const auto code = std::make_shared<std::string>();
   const auto request_id = std::make_shared<std::string>();
 
   Command& create =
       add_command(program, "register", "Make an account, and log in with it", "parley register ann");
   create.arguments = {{.name = "NAME", .about = "1 to 32 of a-z 0-9 . _ -", .take = name_into(*name)}};
+  create.options = {{.name = "--invitation",
+                     .value = "LINK",
+                     .about = "From an admin, where the chat asks for one",
+                     .take = code_into(*code, LinkKind::invitation)}};
   add_request_id(create, *request_id);
-  create.run = [name, request_id](Session& session) { return register_account(session, *name, *request_id); };
+  create.run = [name, code, request_id](Session& session) {
+    return register_account(session, *name, *code, *request_id);
+  };
 
   Command& login = add_command(program, "login", "Open a session, and keep it in the profile",
                                "parley --servers 127.0.0.1:7700,127.0.0.1:7710 login ann");
@@ -296,6 +325,13 @@ void add_account_commands(Command& program) {
                                 "printf '%s\\n' \"$old\" \"$new\" | parley passwd --password-stdin");
   add_request_id(passwd, *request_id);
   passwd.run = [request_id](Session& session) { return change_password(session, *request_id); };
+
+  Command& reset = add_command(program, "reset-password", "Choose a new password, with a link from an admin",
+                               "parley reset-password 'https://chat.example.org/#/reset/CODE'");
+  reset.arguments = {
+      {.name = "LINK", .about = "Of parley admin reset", .take = code_into(*code, LinkKind::reset)}};
+  add_request_id(reset, *request_id);
+  reset.run = [code, request_id](Session& session) { return reset_password(session, *code, *request_id); };
 
   Command& remove =
       add_command(program, "delete-account", "Delete the account, and everything it received, for good",

@@ -139,9 +139,13 @@ ExitCode run(int argc, char** argv) {
   add_settings(program, settings);
   add_account_commands(program);
   add_message_commands(program);
+  add_change_commands(program);
+  add_room_commands(program);
+  add_people_commands(program);
   add_watch_command(program);
   add_chat_command(program);
   add_export_command(program);
+  add_admin_commands(program);
   add_cluster_commands(program);
   add_open_command(program);
   add_bench_command(program);

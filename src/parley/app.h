@@ -12,8 +12,12 @@ namespace parley::cli {
 // Each adds a group of commands to the program.
 void add_account_commands(Command& program);
 void add_message_commands(Command& program);
+void add_change_commands(Command& program);
+void add_room_commands(Command& program);
+void add_people_commands(Command& program);
 void add_watch_command(Command& program);
 void add_chat_command(Command& program);
+void add_admin_commands(Command& program);
 void add_cluster_commands(Command& program);
 void add_export_command(Command& program);
 void add_open_command(Command& program);

@@ -17,6 +17,7 @@
 #include "parley/app.h"
 #include "parley/chat_log.h"
 #include "parley/chat_sender.h"
+#include "parley/errand.h"
 #include "parley/input.h"
 #include "parley/line_editor.h"
 #include "parley/mailbox.h"
@@ -34,6 +35,17 @@ constexpr std::size_t kQuotedChars = 40;
 std::string quote(const std::string& body) {
   const std::string_view shown = beginning(body, kQuotedChars);
   return fmt::format("\"{}{}\"", terminal_line(shown), shown.size() < body.size() ? "..." : "");
+}
+
+std::string whom_to_type(const ChatParties& parties) {
+  if (parties.room_id == 0) {
+    return fmt::format("{} --recipient-id {}", terminal_line(parties.peer), parties.peer_id);
+  }
+  std::string quoted = "'";
+  for (const char c : terminal_line(parties.peer)) {
+    quoted += c == '\'' ? R"('\'')" : std::string(1, c);
+  }
+  return quoted + "'";
 }
 
 bool is_latin(char c) { return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z'); }
@@ -66,7 +78,8 @@ class Chat final : public client::WatchHandler {
   ExitCode run(const Signals& signals) {
     editor_.print_above(fmt::format("-- you are talking to {}; /help helps, /quit leaves",
                                     terminal_line(log_.parties().peer)));
-    auto watch = std::make_unique<client::Watch>(session_.client(), client::WatchStart{}, *this);
+    auto watch =
+        std::make_unique<client::Watch>(session_.client(), client::WatchStart{.all_events = true}, *this);
     while (!leaving_) {
       std::array<pollfd, 3> files = {pollfd{.fd = STDIN_FILENO, .events = POLLIN, .revents = 0},
                                      pollfd{.fd = mailbox_.file(), .events = POLLIN, .revents = 0},
@@ -197,9 +210,8 @@ class Chat final : public client::WatchHandler {
       show(fmt::format("!! UNKNOWN whether it was sent: {}: {}", quote(body), describe(unknown.error)));
       show(
           fmt::format("   this with the same text asks again, and never sends it twice:\n"
-                      "   {} send {} --recipient-id {} --request-id {} -- TEXT",
-                      session_.program(), terminal_line(log_.parties().peer), log_.parties().peer_id,
-                      unknown.request_id));
+                      "   {} send {} --request-id {} -- TEXT",
+                      session_.program(), whom_to_type(log_.parties()), unknown.request_id));
       code_ = ExitCode::unknown;
     }
   }
@@ -255,7 +267,7 @@ ExitCode chat(Session& session, const std::string& name) {
   if (!session.is_logged_in()) {
     return ExitCode::refused;
   }
-  if (const auto good = check_name(name); !good) {
+  if (const auto good = check_name(name); !good && !name.starts_with('#')) {
     return session.fail(good.error());
   }
   if (::isatty(STDIN_FILENO) != 1 || ::isatty(STDOUT_FILENO) != 1) {
@@ -264,6 +276,17 @@ ExitCode chat(Session& session, const std::string& name) {
   // Before the client's threads.
   std::optional<Signals> signals(std::in_place,
                                  std::initializer_list<int>{SIGINT, SIGTERM, SIGHUP, SIGWINCH, SIGCONT});
+  if (name.starts_with('#')) {
+    const auto room = Errand(session).room(name);
+    if (!room || !room->has_seat()) {
+      return room ? session.fail(base::refused(base::Code::permission_denied, "NOT_IN_ROOM",
+                                               "you are not in this room; parley join lets you in"))
+                  : room.error();
+    }
+    return Chat(session,
+                {.own_id = session.profile().account_id, .peer = "#" + room->name(), .room_id = room->id()})
+        .run(*signals);
+  }
   v1::GetAccountRequest request;
   request.set_name(name);
   base::Result<v1::GetAccountResponse> peer;
@@ -291,7 +314,7 @@ void add_chat_command(Command& program) {
   const auto name = std::make_shared<std::string>();
   Command& command =
       add_command(program, "chat", "An open conversation: type, and see what comes in", "parley chat bob");
-  command.arguments = {{.name = "NAME", .about = "With whom", .take = name_into(*name)}};
+  command.arguments = {{.name = "NAME", .about = "With whom: a name, or '#room'", .take = name_into(*name)}};
   command.run = [name](Session& session) { return chat(session, *name); };
 }
 

@@ -16,7 +16,8 @@ namespace parley::cli {
 struct ChatParties {
   std::uint64_t own_id = 0;
   std::uint64_t peer_id = 0;
-  std::string peer;  // its name
+  std::string peer;           // its name, or "#room"
+  std::uint64_t room_id = 0;  // instead of a peer
 };
 
 class ChatLog {

@@ -67,7 +67,8 @@ void ChatSender::send_now(const std::string& body, const std::stop_token& stop) 
     return;
   }
   v1::SendMessageRequest request;
-  request.set_recipient(parties_.peer);
+  request.set_room_id(parties_.room_id);
+  request.set_recipient(parties_.room_id == 0 ? parties_.peer : "");
   request.set_recipient_id(parties_.peer_id);  // never to another account that took the name (rule 17)
   request.set_body(body);
   client::CallOptions call{.timeout = kSendTimeout, .stop = stop};
@@ -82,6 +83,13 @@ void ChatSender::send_now(const std::string& body, const std::stop_token& stop) 
 
 void ChatSender::mark_read(std::vector<std::uint64_t> ids) {
   add([this, ids = std::move(ids)](const std::stop_token& stop) {
+    if (parties_.room_id != 0) {
+      v1::MarkRoomReadRequest request;
+      request.set_room_id(parties_.room_id);
+      request.set_up_to(std::ranges::max(ids));
+      client_.write<v1::MarkRoomReadResponse>(request, {.stop = stop});
+      return;
+    }
     v1::MarkReadRequest request;
     request.mutable_message_ids()->Add(ids.begin(), ids.end());
     // What is not marked now stays unread, and is shown as such the next time: no need to tell.
@@ -92,7 +100,8 @@ void ChatSender::mark_read(std::vector<std::uint64_t> ids) {
 void ChatSender::fetch_history(std::int32_t count) {
   add([this, count](const std::stop_token& stop) {
     v1::ListMessagesRequest request;
-    request.set_peer(parties_.peer);
+    request.set_conversation_id(parties_.room_id);
+    request.set_peer(parties_.room_id == 0 ? parties_.peer : "");
     request.set_newest_first(true);
     request.set_page_size(count);
     const auto answer = client_.list_messages(request, {.timeout = kSendTimeout, .stop = stop});

@@ -30,18 +30,18 @@ struct Typed {
 };
 using TypedPtr = std::shared_ptr<Typed>;
 
-// Has the node on this machine asked by `ask`, and what came of it told by `tell`.
+// Has the node on this machine asked, and what came of it told by `tell`.
 template <class Answer>
-ExitCode order(
-    Session& session, const Typed& typed, const std::string& what,
-    const std::function<client::WriteOutcome<Answer>(client::Admin&, const client::AdminCall&)>& ask,
-    const std::function<std::string(const Answer&)>& tell) {
+ExitCode order(Session& session, const Typed& typed, const std::string& what,
+               const google::protobuf::Message& request,
+               const std::function<std::string(const Answer&)>& tell) {
   auto admin = connect_to_local_node(session, typed.data);
   if (!admin) {
     return admin.error();
   }
   Progress progress(what);
-  const auto outcome = ask(*admin, {.timeout = session.timeout(), .stop = session.call(progress).stop});
+  const auto outcome =
+      admin->write<Answer>(request, {.timeout = session.timeout(), .stop = session.call(progress).stop});
   progress.end();
   return session.finish(outcome, [&tell](const Answer& answer) { print_line(tell(answer)); });
 }
@@ -51,9 +51,7 @@ ExitCode add(Session& session, const Typed& typed) {
   request.set_node_id(static_cast<std::uint32_t>(typed.id));
   request.set_peer_addr(typed.address);
   return order<v1::AddNodeResponse>(
-      session, typed, fmt::format("adding node {}", typed.id),
-      [&request](client::Admin& admin, const client::AdminCall& call) { return admin.add(request, call); },
-      [&typed](const v1::AddNodeResponse&) {
+      session, typed, fmt::format("adding node {}", typed.id), request, [&typed](const v1::AddNodeResponse&) {
         return fmt::format("node {} is a member now, and votes as soon as it has caught up", typed.id);
       });
 }
@@ -69,22 +67,17 @@ ExitCode remove(Session& session, const Typed& typed) {
   v1::RemoveNodeRequest request;
   request.set_node_id(static_cast<std::uint32_t>(typed.id));
   request.set_force(typed.force);
-  return order<v1::RemoveNodeResponse>(
-      session, typed, fmt::format("removing node {}", typed.id),
-      [&request](client::Admin& admin, const client::AdminCall& call) { return admin.remove(request, call); },
-      [&typed](const v1::RemoveNodeResponse& answer) {
-        return fmt::format("node {} is removed; {}", typed.id, rest(answer));
-      });
+  return order<v1::RemoveNodeResponse>(session, typed, fmt::format("removing node {}", typed.id), request,
+                                       [&typed](const v1::RemoveNodeResponse& answer) {
+                                         return fmt::format("node {} is removed; {}", typed.id, rest(answer));
+                                       });
 }
 
 ExitCode replace(Session& session, const Typed& typed) {
   v1::ReplaceNodeRequest request;
   request.set_node_id(static_cast<std::uint32_t>(typed.id));
   return order<v1::ReplaceNodeResponse>(
-      session, typed, fmt::format("replacing node {}", typed.id),
-      [&request](client::Admin& admin, const client::AdminCall& call) {
-        return admin.replace(request, call);
-      },
+      session, typed, fmt::format("replacing node {}", typed.id), request,
       [&typed](const v1::ReplaceNodeResponse&) {
         return fmt::format(
             "the old node {0} is out; start the new one with --id {0}, --join and an empty --data folder",
@@ -95,14 +88,10 @@ ExitCode replace(Session& session, const Typed& typed) {
 ExitCode transfer(Session& session, const Typed& typed) {
   v1::TransferLeadershipRequest request;
   request.set_node_id(static_cast<std::uint32_t>(typed.id));
-  return order<v1::TransferLeadershipResponse>(
-      session, typed, "handing leadership over",
-      [&request](client::Admin& admin, const client::AdminCall& call) {
-        return admin.transfer(request, call);
-      },
-      [](const v1::TransferLeadershipResponse& answer) {
-        return fmt::format("node {} leads now", answer.leader_id());
-      });
+  return order<v1::TransferLeadershipResponse>(session, typed, "handing leadership over", request,
+                                               [](const v1::TransferLeadershipResponse& answer) {
+                                                 return fmt::format("node {} leads now", answer.leader_id());
+                                               });
 }
 
 ExitCode verify(Session& session, const Typed& typed) {
@@ -111,7 +100,8 @@ ExitCode verify(Session& session, const Typed& typed) {
     return admin.error();
   }
   Progress progress("comparing");
-  const auto outcome = admin->verify({.timeout = session.timeout(), .stop = session.call(progress).stop});
+  const auto outcome = admin->write<v1::VerifyNodesResponse>(
+      v1::VerifyNodesRequest(), {.timeout = session.timeout(), .stop = session.call(progress).stop});
   progress.end();
   ExitCode verdict = ExitCode::done;
   if (const auto* done = std::get_if<client::Done<v1::VerifyNodesResponse>>(&outcome)) {

@@ -83,6 +83,23 @@ class Export {
       }
       request.set_page_token(page->next_page_token());
     }
+    return with_rooms(std::move(peers));
+  }
+
+  base::Result<Peers> with_rooms(Peers peers) {
+    v1::ListRoomsRequest request;
+    request.set_joined_only(true);
+    do {
+      const auto page = session_.client().read<v1::ListRoomsResponse>(request, session_.call(progress_));
+      if (!page) {  // an older release has none
+        return page.error().code == base::Code::unimplemented ? base::Result<Peers>(peers)
+                                                              : std::unexpected(page.error());
+      }
+      for (const v1::Room& room : page->rooms()) {
+        peers[room.id()] = "#" + html_text(room.name());
+      }
+      request.set_page_token(page->next_page_token());
+    } while (!request.page_token().empty());
     return peers;
   }
 

@@ -3,9 +3,14 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <cerrno>
+#include <cstdio>
 #include <string>
+#include <system_error>
 
 #include "base/limits.h"
+#include "base/plain_text.h"
+#include "parley/exit_code.h"
 #include "parley/terminal_text.h"
 
 namespace parley::cli {
@@ -44,7 +49,40 @@ bool is_name_char(char c) {
          c == '-';
 }
 
+// Standard input without its last line end.
+base::Result<std::string> read_body() {
+  // Enough to be too long in any case: a line end of UTF-16 has four bytes.
+  std::string bytes(4 * (base::kMaxBodyBytes + 4), '\0');
+  const std::size_t length_bytes = std::fread(bytes.data(), 1, bytes.size(), stdin);
+  if (std::ferror(stdin) != 0) {
+    return std::unexpected(
+        usage_error("standard input cannot be read: " + std::generic_category().message(errno)));
+  }
+  bytes.resize(length_bytes);
+  std::string body = base::plain_text(bytes);
+  if (body.ends_with('\n')) {
+    body.pop_back();
+  }
+  return body;
+}
+
 }  // namespace
+
+base::Result<std::string> body_of(const std::vector<std::string>& words) {
+  if (words.size() == 1 && words.front() == "-") {
+    return read_body();
+  }
+  std::string body;
+  for (const std::string& word : words) {
+    body += (&word == words.data() ? "" : " ") + word;
+  }
+  // "$(cat letter.txt)" of a file from Windows ends with half a line end.
+  if (body.ends_with('\r')) {
+    body.pop_back();
+  }
+  // Of UTF-16 a shell has left half the bytes: that is refused, and not guessed at.
+  return is_utf8(body) ? base::plain_text(body) : body;
+}
 
 base::Result<void> check_name(std::string_view name) {
   const std::string limit = fmt::format("1 to {} of a-z 0-9 . _ -", base::kMaxNameBytes);

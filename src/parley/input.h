@@ -4,7 +4,9 @@
 #pragma once
 
 #include <cstddef>
+#include <string>
 #include <string_view>
+#include <vector>
 
 #include "base/error.h"
 
@@ -12,6 +14,8 @@ namespace parley::cli {
 
 [[nodiscard]] base::Result<void> check_name(std::string_view name);
 [[nodiscard]] base::Result<void> check_pattern(std::string_view pattern);
+// The words of a command line, or for "-" standard input.
+[[nodiscard]] base::Result<std::string> body_of(const std::vector<std::string>& words);
 [[nodiscard]] base::Result<void> check_body(std::string_view body);
 // Also that there is one at all: nobody has an empty password.
 [[nodiscard]] base::Result<void> check_password(std::string_view password);

@@ -2,18 +2,16 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <cerrno>
-#include <cstdio>
 #include <iterator>
 #include <memory>
 #include <optional>
 #include <ranges>
-#include <system_error>
 #include <vector>
 
 #include "base/limits.h"
-#include "base/plain_text.h"
 #include "parley/app.h"
+#include "parley/errand.h"
+#include "parley/event_lines.h"
 #include "parley/input.h"
 #include "parley/terminal_text.h"
 #include "parley/values.h"
@@ -25,48 +23,37 @@ struct SendOptions {
   std::string recipient;
   std::vector<std::string> words;
   std::uint64_t recipient_id = 0;
+  std::uint64_t reply_to = 0;
   std::string request_id;
 };
 
-// Standard input without its last line end.
-base::Result<std::string> read_body() {
-  // Enough to be too long in any case: a line end of UTF-16 has four bytes.
-  std::string bytes(4 * (base::kMaxBodyBytes + 4), '\0');
-  const std::size_t length_bytes = std::fread(bytes.data(), 1, bytes.size(), stdin);
-  if (std::ferror(stdin) != 0) {
-    return std::unexpected(
-        usage_error("standard input cannot be read: " + std::generic_category().message(errno)));
+// 0: it is a person's name. An error has been told.
+std::expected<std::uint64_t, ExitCode> room_named(Session& session, const std::string& name, bool stale) {
+  if (name.starts_with('#')) {
+    const auto room = Errand(session).room(name, stale);
+    return room ? std::expected<std::uint64_t, ExitCode>(room->id()) : std::unexpected(room.error());
   }
-  bytes.resize(length_bytes);
-  std::string body = base::plain_text(bytes);
-  if (body.ends_with('\n')) {
-    body.pop_back();
+  if (const auto good = check_name(name); !good) {
+    return std::unexpected(session.fail(good.error()));
   }
-  return body;
+  return 0;
 }
 
-base::Result<std::string> body_of(const std::vector<std::string>& words) {
-  if (words.size() == 1 && words.front() == "-") {
-    return read_body();
-  }
-  std::string body;
-  for (const std::string& word : words) {
-    body += (&word == words.data() ? "" : " ") + word;
-  }
-  // "$(cat letter.txt)" of a file from Windows ends with half a line end.
-  if (body.ends_with('\r')) {
-    body.pop_back();
-  }
-  // Of UTF-16 a shell has left half the bytes: that is refused, and not guessed at.
-  return is_utf8(body) ? base::plain_text(body) : body;
+std::string hint_at_room(Session& session, const std::string& name) {
+  v1::GetRoomRequest request;
+  request.set_name(name);
+  const bool is_room =
+      session.client().read<v1::GetRoomResponse>(request, {.timeout = std::chrono::seconds(1)}).has_value();
+  return is_room ? fmt::format(" For the room, write '#{}' with the quotes.", name) : "";
 }
 
 ExitCode send(Session& session, const SendOptions& options) {
   if (!session.is_logged_in()) {
     return ExitCode::refused;
   }
-  if (const auto good = check_name(options.recipient); !good) {
-    return session.fail(good.error());
+  const auto room = room_named(session, options.recipient, false);
+  if (!room) {
+    return room.error();
   }
   auto body = body_of(options.words);
   if (!body) {
@@ -76,7 +63,9 @@ ExitCode send(Session& session, const SendOptions& options) {
     return session.fail(good.error());
   }
   v1::SendMessageRequest request;
-  request.set_recipient(options.recipient);
+  request.set_recipient(*room == 0 ? options.recipient : "");
+  request.set_room_id(*room);
+  request.set_reply_to(options.reply_to);
   request.set_recipient_id(options.recipient_id);
   request.set_body(*std::move(body));
   request.set_request_id(options.request_id);
@@ -90,9 +79,13 @@ ExitCode send(Session& session, const SendOptions& options) {
     refused->error.message =
         "this request_id is that of another message; to send this one, too, leave --request-id out";
   }
-  return session.finish(outcome, [](const v1::SendMessageResponse& answer) {
-    print_line(
-        fmt::format("sent [{}] to {}", answer.message().id(), terminal_line(answer.message().recipient())));
+  if (auto* const refused = std::get_if<client::Refused>(&outcome);
+      refused != nullptr && refused->error.reason == "RECIPIENT_NOT_FOUND") {
+    refused->error.message += hint_at_room(session, options.recipient);
+  }
+  return session.finish(outcome, [&](const v1::SendMessageResponse& answer) {
+    print_line(fmt::format("sent [{}] to {}", answer.message().id(),
+                           terminal_line(*room == 0 ? answer.message().recipient() : options.recipient)));
   });
 }
 
@@ -102,6 +95,7 @@ struct ListOptions {
   bool unread = false;
   bool newest_first = false;
   bool stale = false;
+  bool pinned = false;
 };
 
 void print_message(const Session& session, const v1::Message& message) {
@@ -113,12 +107,15 @@ ExitCode list_messages(Session& session, const ListOptions& options) {
   if (!session.is_logged_in()) {
     return ExitCode::refused;
   }
-  if (const auto good = options.peer ? check_name(*options.peer) : base::Result<void>(); !good) {
-    return session.fail(good.error());
+  const auto room = options.peer ? room_named(session, *options.peer, options.stale) : 0U;
+  if (!room) {
+    return room.error();
   }
   const bool turn_around = options.limit != 0 && !options.newest_first;
   v1::ListMessagesRequest request;
-  request.set_peer(options.peer.value_or(""));
+  request.set_peer(*room == 0 ? options.peer.value_or("") : "");
+  request.set_conversation_id(*room);
+  request.set_pinned_only(options.pinned);
   request.set_unread_only(options.unread);
   request.set_newest_first(options.newest_first || options.limit != 0);
   request.set_stale(options.stale);
@@ -280,7 +277,7 @@ void add_send_command(Command& program) {
                                  "  parley send bob - < letter.txt\n"
                                  "  parley send bob -- --json is an option, and here it is text");
   command.arguments = {
-      {.name = "NAME", .about = "To whom", .take = name_into(sending->recipient)},
+      {.name = "NAME", .about = "To whom: a name, or '#room'", .take = name_into(sending->recipient)},
       {.name = "TEXT",
        .arity = Arity::text,
        .about =
@@ -289,7 +286,12 @@ void add_send_command(Command& program) {
   command.options = {{.name = "--recipient-id",
                       .value = "ID",
                       .about = "Only if the name still belongs to the account with this id",
-                      .take = count_into(sending->recipient_id)}};
+                      .take = count_into(sending->recipient_id)},
+                     {.name = "--reply-to",
+                      .value = "ID",
+                      .about = "Quote this message, if it is of the same conversation; before the text",
+                      .take = id_into(sending->reply_to),
+                      .may_follow_text = false}};
   add_request_id(command, sending->request_id);
   command.run = [sending](Session& session) { return send(session, *sending); };
 }
@@ -317,8 +319,10 @@ void add_message_commands(Command& program) {
   const auto peer = std::make_shared<std::string>();
   Command& history = add_command(program, "history", "One conversation, both directions, oldest first",
                                  "parley history bob --limit 20");
-  history.arguments = {{.name = "NAME", .about = "With whom", .take = name_into(*peer)}};
+  history.arguments = {{.name = "NAME", .about = "With whom: a name, or '#room'", .take = name_into(*peer)}};
   add_list_options(history, *listing);
+  history.options.push_back(
+      {.name = "--pinned", .value = {}, .about = "Only what is pinned", .take = flag_into(listing->pinned)});
   history.run = [listing, peer](Session& session) {
     listing->peer = *peer;
     return list_messages(session, *listing);
@@ -331,7 +335,7 @@ void add_message_commands(Command& program) {
 
   const auto stale = std::make_shared<bool>(false);
   Command& count =
-      add_command(program, "unread", "How many unread messages, by conversation", "parley unread");
+      add_command(program, "unread", "How many unread direct messages, by conversation", "parley unread");
   count.options = {stale_option(*stale)};
   count.run = [stale](Session& session) { return unread(session, *stale); };
 }

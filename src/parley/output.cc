@@ -15,8 +15,6 @@
 namespace parley::cli {
 namespace {
 
-constexpr std::string_view kBodyIndent = "        ";
-
 std::string local(const google::protobuf::Timestamp& time, std::string_view format) {
   const std::time_t seconds = time.seconds();
   std::tm parts{};
@@ -116,18 +114,12 @@ std::string local_time(const google::protobuf::Timestamp& time) {
 }
 std::string local_clock(const google::protobuf::Timestamp& time) { return local(time, "{:%H:%M}"); }
 
-std::string message_line(const v1::Message& message) {
-  return fmt::format("[{}] {} {} -> {}{}: {}", message.id(), local_time(message.sent_at()),
-                     terminal_line(message.sender()), terminal_line(message.recipient()),
-                     message.read() ? "" : " (unread)", terminal_block(message.body(), kBodyIndent));
-}
-
 std::string describe(const base::Error& error) {
   std::string text = terminal_line(error.message.empty() ? base::to_string(error.code) : error.message);
   if (error.code == base::Code::deadline_exceeded) {
     text = "time ran out: " + text;
   }
-  return text;
+  return text + (error.reason == "NO_SUCH_METHOD" ? " The node runs an older release; upgrade it." : "");
 }
 
 }  // namespace parley::cli

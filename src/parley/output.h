@@ -43,10 +43,6 @@ void print_age(const v1::AsOf& as_of, bool as_json);
 [[nodiscard]] std::string local_time(const google::protobuf::Timestamp& time);
 [[nodiscard]] std::string local_clock(const google::protobuf::Timestamp& time);
 
-// A line of a list: id, time, who to whom, whether it was read, and the body, with nothing that a terminal
-// obeys.
-[[nodiscard]] std::string message_line(const v1::Message& message);
-
 // "12, 15, 19"
 template <class Ids>
 [[nodiscard]] std::string id_list(const Ids& ids) {

@@ -11,6 +11,8 @@
 #include "base/text_list.h"
 #include "base/uuid7.h"
 #include "base/web_address.h"
+#include "parley/input.h"
+#include "parley/terminal_text.h"
 
 namespace parley::cli {
 namespace {
@@ -80,6 +82,46 @@ Take name_into(std::string& into) {
   return [&into](const std::string& value) {
     into = base::trimmed(value);
     return Taken();
+  };
+}
+
+Take checked_name_into(std::string& into) {
+  return [&into](const std::string& value) -> Taken {
+    into = base::trimmed(value);
+    into.erase(0, into.starts_with('@') ? 1 : 0);
+    const auto good = check_name(into);
+    return good ? Taken() : std::unexpected(good.error().message);
+  };
+}
+
+Take code_into(std::string& into, LinkKind kind) {
+  return [&into, kind](const std::string& value) -> Taken {
+    if (value.contains(kind == LinkKind::reset ? "#/invite/" : "#/reset/")) {
+      return std::unexpected(kind == LinkKind::reset ? "this link is for parley register NAME --invitation"
+                                                     : "this link is for parley reset-password");
+    }
+    // Mail and chat put a link in brackets, or at the end of a sentence.
+    const std::string link = value.substr(0, value.find_last_not_of(" \t\r\n/>).,") + 1);
+    into = valid_utf8(link.substr(link.rfind('/') + 1));
+    return into.empty() ? std::unexpected("the link is empty") : Taken();
+  };
+}
+
+Take line_into(std::optional<std::string>& into) {
+  return [&into](const std::string& value) -> Taken {
+    into = into ? *into + " " + value : value;
+    return is_utf8(value) ? Taken() : std::unexpected("the text is not UTF-8");
+  };
+}
+
+Take id_into(std::uint64_t& into) {
+  return [&into](const std::string& value) -> Taken {
+    std::vector<std::uint64_t> ids;
+    if (Taken taken = ids_into(ids)(value); !taken || ids.size() != 1) {
+      return taken ? std::unexpected("name one message") : taken;
+    }
+    into = ids.front();
+    return {};
   };
 }
 

@@ -17,6 +17,15 @@ namespace parley::cli {
 [[nodiscard]] Take path_into(std::string& into);
 // Of an account, without the blanks that came along when it was copied.
 [[nodiscard]] Take name_into(std::string& into);
+// The same; what cannot be a name is a mistake.
+[[nodiscard]] Take checked_name_into(std::string& into);
+// Of a link: the whole of it, or its code.
+enum class LinkKind : bool { invitation, reset };
+[[nodiscard]] Take code_into(std::string& into, LinkKind kind);
+// UTF-8; several words are joined by blanks.
+[[nodiscard]] Take line_into(std::optional<std::string>& into);
+// One, as ids_into takes them.
+[[nodiscard]] Take id_into(std::uint64_t& into);
 [[nodiscard]] Take words_into(std::vector<std::string>& into);
 // A whole number from 1 on (up to `most`), and a position from 0 on; -1 and 010 are none.
 [[nodiscard]] Take count_into(std::uint64_t& into);

@@ -2,6 +2,7 @@
 #include <fmt/format.h>
 #include <poll.h>
 
+#include <unistd.h>
 #include <array>
 #include <chrono>
 #include <csignal>
@@ -11,6 +12,7 @@
 
 #include "client/watch.h"
 #include "parley/app.h"
+#include "parley/event_lines.h"
 #include "parley/mailbox.h"
 #include "parley/signals.h"
 #include "parley/terminal_text.h"
@@ -24,29 +26,39 @@ using std::chrono::steady_clock;
 struct WatchOptions {
   std::optional<std::uint64_t> after;
   std::uint64_t count = 0;  // 0: for ever
+  bool all = false;
+  bool notifies = false;
 };
 
-std::string event_line(const v1::WatchResponse& event) {
-  switch (event.event_case()) {
-    case v1::WatchResponse::kMessage:
-      return message_line(event.message());
-    case v1::WatchResponse::kRead:
-      return fmt::format("{} read {}", terminal_line(event.read().reader()),
-                         id_list(event.read().message_ids()));
-    case v1::WatchResponse::kDeleted:
-      return fmt::format("deleted {}", id_list(event.deleted().message_ids()));
-    case v1::WatchResponse::kAccountGone:
-      return fmt::format("{} has deleted the account", terminal_line(event.account_gone().name()));
-    default:
-      return fmt::format("event at {} of a kind that this version does not know", event.position());
+// The bell, and where a terminal knows one of the two sequences, a notification of the desktop. Both travel
+// over ssh.
+void notify(Session& session, const v1::Message& message) {
+  constexpr std::size_t kShownChars = 120;
+  if (!calls_for(message, session.profile().account_id)) {
+    return;
   }
+  if (message.details().mentions_all()) {
+    v1::GetRoomRequest request;
+    request.set_room_id(message.room_id());
+    request.set_stale(true);
+    const auto answer =
+        session.client().read<v1::GetRoomResponse>(request, {.timeout = std::chrono::seconds(1)});
+    if (answer && answer->room().seat().muted()) {
+      return;
+    }
+  }
+  const std::string text =
+      terminal_line(fmt::format("{}: {}", message.sender(), beginning(message.body(), kShownChars)));
+  const bool knows_9 = std::getenv("TERM_PROGRAM") != nullptr || std::getenv("KITTY_WINDOW_ID") != nullptr;
+  std::fputs(fmt::format("\x1b]{}{}\a\a", knows_9 ? "9;Parley, " : "777;notify;Parley;", text).c_str(),
+             stderr);
 }
 
 // Everything is printed by the main thread.
 class WatchPrinter final : public client::WatchHandler {
  public:
-  WatchPrinter(const Session& session, Mailbox& mailbox, std::uint64_t count)
-      : session_(session), mailbox_(mailbox), count_(count) {}
+  WatchPrinter(Session& session, Mailbox& mailbox, const WatchOptions& options)
+      : session_(session), mailbox_(mailbox), count_(options.count), notifies_(options.notifies) {}
 
   void on_connected(const std::string& server, std::uint64_t position) override {
     mailbox_.post([this, server, position] {
@@ -68,6 +80,9 @@ class WatchPrinter final : public client::WatchHandler {
         print_line(to_json(event));
       } else if (!event.has_heartbeat()) {
         print_line(event_line(event));
+      }
+      if (notifies_ && event.has_message()) {
+        notify(session_, event.message());
       }
       shown_ += event.has_heartbeat() ? 0 : 1;
     });
@@ -107,9 +122,10 @@ class WatchPrinter final : public client::WatchHandler {
     }
   }
 
-  const Session& session_;
+  Session& session_;
   Mailbox& mailbox_;
   const std::uint64_t count_;
+  const bool notifies_;
   std::uint64_t shown_ = 0;
   bool connected_ = false;
   bool was_in_trouble_ = false;
@@ -122,8 +138,10 @@ class WatchPrinter final : public client::WatchHandler {
 std::optional<base::Error> follow(Session& session, const WatchOptions& options) {
   const Signals signals;  // before the client's threads
   Mailbox mailbox;
-  WatchPrinter printer(session, mailbox, options.count);
-  const client::Watch watch(session.client(), {.after_position = options.after}, printer);
+  WatchPrinter printer(session, mailbox, options);
+  const client::Watch watch(session.client(),
+                            {.after_position = options.after, .all_events = options.all || options.notifies},
+                            printer);
   const auto deadline = steady_clock::now() + session.timeout();
   while (!printer.end() && !printer.is_done()) {
     std::array<pollfd, 2> files = {pollfd{.fd = signals.file(), .events = POLLIN, .revents = 0},
@@ -146,6 +164,9 @@ ExitCode watch(Session& session, const WatchOptions& options) {
   if (!session.is_logged_in()) {
     return ExitCode::refused;
   }
+  if (options.notifies && ::isatty(STDERR_FILENO) != 1) {
+    return session.fail_usage("--notify needs a terminal on standard error");
+  }
   const auto error = follow(session, options);
   return error ? session.fail(*error) : ExitCode::done;
 }
@@ -164,7 +185,15 @@ void add_watch_command(Command& program) {
                      {.name = "--count",
                       .value = "N",
                       .about = "End after so many events, heartbeats not counted (default: never)",
-                      .take = count_into(options->count)}};
+                      .take = count_into(options->count)},
+                     {.name = "--all",
+                      .value = {},
+                      .about = "Also rooms, edits, reactions and profiles (default: direct messages)",
+                      .take = flag_into(options->all)},
+                     {.name = "--notify",
+                      .value = {},
+                      .about = "As --all, with bell and notification for direct messages and mentions",
+                      .take = flag_into(options->notifies)}};
   command.run = [options](Session& session) { return watch(session, *options); };
 }
 

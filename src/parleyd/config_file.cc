@@ -42,6 +42,7 @@ constexpr Key kKeys[] = {
     {"join", Kind::text},
     {"peer", Kind::text},
     {"priority", Kind::number},
+    {"proxies", Kind::text},
     {"tls", Kind::text},
 };
 

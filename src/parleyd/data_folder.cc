@@ -26,7 +26,7 @@ bool is_in_data_folder(const std::string& name) {
   constexpr std::string_view kEnd = ".db";
   const std::size_t end = name.find(kEnd);
   const std::string file = end == std::string::npos ? name : name.substr(0, end + kEnd.size());
-  return name == "log" || node::is_state(file) || node::is_left_over(file, "") ||
+  return name == "log" || file == node::kSearchFile || node::is_state(file) || node::is_left_over(file, "") ||
          name == node::kRemovedFile || name == node::kBeginAnewFile || name == node::kJoinsFile ||
          name == node::kRestoringFolder || name == base::kAdminSocketName;
 }

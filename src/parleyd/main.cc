@@ -60,6 +60,7 @@ node::ReplicaOptions replica_options(const Options& options, std::shared_ptr<gat
   replica.peer_address = base::to_string(options.advertise_peer);
   replica.client_address = base::to_string(options.advertise_client);
   replica.http_address = base::to_string(options.advertise_http);
+  replica.has_search = true;
   return replica;
 }
 
@@ -230,6 +231,7 @@ std::optional<int> run(const Options& options) {
   auto gateway = gateway::Gateway::listen({.listen = options.http,
                                            .clients = options.client,
                                            .advertise = options.advertise_http,
+                                           .proxies = options.proxies,
                                            .encryption = encryption},
                                           loop);
   if (!gateway) {

@@ -312,6 +312,19 @@ std::string_view key_of(const base::Address& address, const Options& options) {
   return address == options.client ? "client" : address == options.http ? "http" : "peer";
 }
 
+Parsed<void> fill_proxies(const Settings& settings, Options& options) {
+  const Setting proxies = find(settings, "proxies");
+  for (const std::string_view text : base::split_list(proxies.text)) {
+    const auto network = base::IpNetwork::parse(text);
+    if (!network) {
+      return wrong(proxies,
+                   std::string(text) + " is no IP address; write 192.0.2.9 or 192.0.2.0/24, without a port");
+    }
+    options.proxies.push_back(*network);
+  }
+  return {};
+}
+
 Parsed<void> fill_files(const Settings& settings, Options& options) {
   for (const auto& [key, into] : {std::pair("data", &options.data_folder),
                                   {"tls", &options.tls_folder},
@@ -361,11 +374,10 @@ Parsed<Options> read_options(const Settings& settings) {
   options.reset = settings.contains("reset");
   options.recover_alone = settings.contains("recover-alone");
   options.insecure = settings.contains("insecure");
-  if (auto filled = fill_cluster(settings, options); !filled) {
-    return std::unexpected(std::move(filled).error());
-  }
-  if (auto filled = fill_join(settings, options); !filled) {
-    return std::unexpected(std::move(filled).error());
+  for (const auto fill : {fill_cluster, fill_join, fill_proxies}) {
+    if (auto filled = fill(settings, options); !filled) {
+      return std::unexpected(filled.error());
+    }
   }
   if (auto filled = fill_addresses(settings, options); !filled) {
     return std::unexpected(std::move(filled).error());

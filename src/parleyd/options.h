@@ -11,6 +11,7 @@
 
 #include "base/address.h"
 #include "base/ids.h"
+#include "base/ip_network.h"
 #include "base/web_address.h"
 #include "parleyd/settings.h"
 
@@ -31,6 +32,7 @@ struct Options {
   base::Address advertise_client;  // what the others and the clients are told
   base::Address advertise_peer;
   base::WebAddress advertise_http;
+  std::vector<base::IpNetwork> proxies;
   std::vector<ListedPeer> cluster;  // sorted by id, this node among them; empty: it joins another's
   std::vector<base::Address> join;  // whoever is there takes this node in, if it has no data yet
   std::uint32_t priority = 0;

@@ -41,6 +41,8 @@ constexpr Flag kFlags[] = {
      "the address that the other nodes are told, where it is not that of --peer"},
     {"--advertise-http", "URL|HOST:PORT",
      "the address that browsers use, where it is not that of --http, as https://chat.example.org"},
+    {"--proxies", "ADDRESS[/BITS],...",
+     "proxies in front, whose X-Forwarded-For is believed (default: none)"},
     {"--tls", "DIR", "TLS on every port, with the cluster's authority in DIR (parley cluster init-tls)"},
     {"--certificate", "FILE",
      "a certificate of your own for clients and browsers, with its chain, in PEM; read again when it "
@@ -134,9 +136,10 @@ std::expected<Settings, Leave> read_settings(const std::vector<std::string>& arg
     }
     // The last alone would count: a cluster of one, or a name that is not answered.
     const bool differs = std::ranges::adjacent_find(given, std::not_equal_to()) != given.end();
-    if (differs && (flag == "--cluster" || flag == "--join")) {
+    if (differs && (flag == "--cluster" || flag == "--join" || flag == "--proxies")) {
       return mistake(flag + " is given " + std::to_string(given.size()) +
-                     " times; write one list, with commas between the nodes");
+                     " times; write one list, with commas between the " +
+                     (flag == "--proxies" ? "proxies" : "nodes"));
     }
     if (differs && flag == "--advertise-http") {
       return mistake("--advertise-http is given " + std::to_string(given.size()) +

@@ -7,7 +7,9 @@
 #include "chat/validate.h"
 #include "service/convert.h"
 #include "service/fields.h"
+#include "service/formats.h"
 #include "service/handlers.h"
+#include "service/new_password.h"
 #include "service/password_check.h"
 
 namespace parley::service {
@@ -36,7 +38,8 @@ void create_again(const CreatePtr& call, const chat::CommandResult& first) {
     }
     return credentials;
   };
-  open_session(call, std::move(find), call->request().password(), chat::request_id_reused(),
+  open_session(call, chat::key_of_name(first.account_name), std::move(find), call->request().password(),
+               chat::request_id_reused(),
                [call, account, position = first.position](const OpenedSession& session) {
                  answer_created(call, session.token, session.result, *account, position);
                });
@@ -49,47 +52,43 @@ void propose_account(const CreatePtr& call, chat::CreateAccount command) {
     return;
   }
   command.session = token->hash;
-  call->note_proposed();
-  call->node().write(sealed(std::move(command)), call->deadline(),
-                     [call, token = *std::move(token)](base::Result<chat::CommandResult> result) mutable {
-                       call->post([call, token = std::move(token), result = std::move(result)] {
-                         if (!result) {
-                           call->fail(result.error());
-                         } else if (result->verdict == chat::Verdict::created_before) {
-                           create_again(call, *result);
-                         } else if (result->verdict != chat::Verdict::done) {
-                           call->fail(chat::to_error(*result));
-                         } else {
-                           call->service().sessions.add(token.hash, result->account);
-                           answer_created(call, token.text, *result,
-                                          {result->account, result->account_name, result->created_at_unix_ms},
-                                          result->position);
-                         }
-                       });
-                     });
+  command.origin = origin_if_understood(*call);
+  if (!command.origin) {
+    command.invitation.reset();  // there are none yet
+  }
+  propose(
+      call, sealed(std::move(command)), [call, token = *std::move(token)](const chat::CommandResult& result) {
+        if (result.verdict == chat::Verdict::created_before) {
+          create_again(call, result);
+        } else if (result.verdict != chat::Verdict::done) {
+          call->fail(chat::to_error(result));
+        } else {
+          call->service().sessions.add(token.hash, result.account);
+          answer_created(call, token.text, result,
+                         {result.account, result.account_name, result.created_at_unix_ms}, result.position);
+        }
+      });
 }
 
 }  // namespace
 
 void create_account(const CreatePtr& call) {
   auto name = chat::check_name(call->request().name());
-  const auto password = chat::check_password(call->request().password());
+  const auto password = check_new_password(call->request().password(), "password");
   auto request_id = request_id_of(*call, call->request().request_id());
   if (refused_any(*call, name, password, request_id)) {
     return;
   }
   chat::CreateAccount command{.request = {.id = *request_id}, .name = *std::move(name)};
-  // The hash is made before the proposal: apply must not differ between nodes, nor take long.
-  call->service().passwords.hash(
-      call->request().password(), call->deadline(),
-      [call, command = std::move(command)](base::Result<std::string> hash) mutable {
-        if (!hash) {
-          call->fail(std::move(hash).error());
-          return;
-        }
-        command.password_hash = *std::move(hash);
-        propose_account(call, std::move(command));
-      });
+  if (!call->request().invitation().empty()) {
+    command.invitation = chat::hash_of_code(call->request().invitation());
+  }
+  if_admitted(call, command, !command.invitation, [call, command] {
+    hash_password(call, call->request().password(), [call, ready = command](std::string hash) mutable {
+      ready.password_hash = std::move(hash);
+      propose_account(call, std::move(ready));
+    });
+  });
 }
 
 void delete_account(const CallPtr<v1::DeleteAccountRequest, v1::DeleteAccountResponse>& call) {
@@ -98,17 +97,13 @@ void delete_account(const CallPtr<v1::DeleteAccountRequest, v1::DeleteAccountRes
   if (refused_any(*call, password, request_id)) {
     return;
   }
-  write_with_password(
-      call, {.password = call->request().password(),
-             .make =
-                 [id = *request_id](const chat::Authority& authority, chat::PasswordVersion checked) {
-                   return sealed(chat::DeleteAccount{{.id = id}, authority, checked});
-                 },
-             .answer =
-                 [call](const chat::CommandResult& result) {
-                   call->response().set_position(result.position.value());
-                   call->succeed();
-                 }});
+  write_with_password(call, {.password = call->request().password(),
+                             .make =
+                                 [id = *request_id](const chat::Authority& authority,
+                                                    chat::PasswordVersion checked, const auto& origin) {
+                                   return sealed(chat::DeleteAccount{{.id = id}, authority, checked, origin});
+                                 },
+                             .answer = answer_position(call)});
 }
 
 void get_account(const CallPtr<v1::GetAccountRequest, v1::GetAccountResponse>& call) {
@@ -123,6 +118,11 @@ void get_account(const CallPtr<v1::GetAccountRequest, v1::GetAccountResponse>& c
                     if (refused_any(*call, account)) {
                       return;
                     }
+                    const auto standing = reader.standing(account->id);
+                    if (refused_any(*call, standing)) {
+                      return;
+                    }
+                    call->response().set_standing(static_cast<v1::Standing>(*standing));
                     convert(*account, *call->response().mutable_account());
                     convert(as_of, *call->response().mutable_as_of());
                     call->succeed();

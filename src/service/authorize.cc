@@ -10,6 +10,8 @@
 #include "chat/errors.h"
 #include "chat/token.h"
 #include "chat/validate.h"
+#include "service/fields.h"
+#include "service/formats.h"
 
 namespace parley::service {
 namespace {
@@ -171,20 +173,67 @@ void read_as_session(const CallBasePtr& call, bool stale, SessionQuery query) {
                [call](base::Error error) { call->fail(std::move(error)); });
 }
 
+void read_as_anybody(const CallBasePtr& call, bool stale, Query query) {
+  auto done = [call, query = std::move(query)](base::Result<chat::Reader*> reader,
+                                               const node::AsOf& as_of) mutable {
+    if (!refused_any(*call, reader)) {
+      call->service().has_seen((*reader)->format());
+      query(**reader, as_of);
+    }
+  };
+  if (!call->node().token_key()) {
+    call->fail(not_founded());
+  } else if (stale) {
+    call->node().read(node::ReadMode::stale, call->deadline(), std::move(done));
+  } else {
+    call->service().barrier->read(call->deadline(), std::move(done));
+  }
+}
+
+base::Result<void> check_admin(chat::Reader& reader, chat::AccountId account) {
+  const auto standing = reader.standing(account);
+  if (standing == chat::Standing::admin) {
+    return {};
+  }
+  return std::unexpected(standing ? chat::error_of(chat::Verdict::not_admin) : standing.error());
+}
+
+void read_as_admin(const CallBasePtr& call, Query query) {
+  if (call->is_operator()) {
+    read_as_anybody(call, false, std::move(query));
+    return;
+  }
+  read_as_session(call, false,
+                  [call, query = std::move(query)](chat::Reader& reader, const chat::SessionInfo& caller,
+                                                   const node::AsOf& as_of) mutable {
+                    if (!refused_any(*call, check_admin(reader, caller.account))) {
+                      query(reader, as_of);
+                    }
+                  });
+}
+
+void write_as_admin(const CallBasePtr& call,
+                    std::function<chat::Command(const std::optional<chat::Authority>&)> make,
+                    WriteAnswer answer) {
+  with_format(call, chat::StateFormat::access,
+              [call, make = std::move(make), answer = std::move(answer)]() mutable {
+                if (call->is_operator()) {
+                  write_command(call, make(std::nullopt), std::move(answer));
+                } else {
+                  write_as_session(call, std::move(make), std::move(answer));
+                }
+              });
+}
+
 void write_command(const CallBasePtr& call, chat::Command command, WriteAnswer answer) {
-  call->note_proposed();
-  call->node().write(std::move(command), call->deadline(),
-                     [call, answer = std::move(answer)](base::Result<chat::CommandResult> result) mutable {
-                       call->post([call, answer = std::move(answer), result = std::move(result)]() mutable {
-                         if (!result) {
-                           call->fail(std::move(result).error());
-                         } else if (result->verdict != chat::Verdict::done) {
-                           call->fail(call->refusal(*result));
-                         } else {
-                           answer(*result);
-                         }
-                       });
-                     });
+  propose(call, std::move(command),
+          [&asked = *call, answer = std::move(answer)](const chat::CommandResult& result) mutable {
+            if (result.verdict == chat::Verdict::done) {
+              answer(result);
+            } else {
+              asked.fail(asked.refusal(result));
+            }
+          });
 }
 
 void find_writer(const CallBasePtr& call, WriterFound found) {

@@ -141,7 +141,10 @@ node::CallToLeader CallBase::for_leader() {
   Again again = encode_again(request_id_);
   return {.call = {.method = std::string(method_.service) + "/" + std::string(method_.name),
                    .request = base::Payload(std::move(again.bytes)),
-                   .authorization = context_.authorization},
+                   .authorization = context_.authorization,
+                   .address = context_.address,
+                   .user_agent = context_.user_agent,
+                   .is_operator = context_.is_operator},
           .deadline = deadline_,
           .is_write = method_.is_write,
           .is_repeatable = !method_.is_write || again.has_request_id,

@@ -18,6 +18,8 @@
 #include "base/uuid7.h"
 #include "chat/result.h"
 #include "parley/v1/api.pb.h"
+#include "service/convert.h"
+#include "service/origin.h"
 #include "service/refusals.h"
 #include "service/state.h"
 
@@ -45,8 +47,9 @@ class CallBase : public std::enable_shared_from_this<CallBase> {
   [[nodiscard]] node::ChatNode& node() const { return state_->node; }
   [[nodiscard]] const std::string& authorization() const { return context_.authorization; }
   [[nodiscard]] node::Deadline deadline() const { return deadline_; }
-  [[nodiscard]] bool is_admin() const { return context_.is_admin; }
+  [[nodiscard]] bool is_operator() const { return context_.is_operator; }
   [[nodiscard]] bool is_forwarded() const { return context_.is_forwarded; }
+  [[nodiscard]] chat::Origin origin() const { return origin_of(context_.address, context_.user_agent); }
   // This call, for the leader to answer.
   [[nodiscard]] node::CallToLeader for_leader();
 
@@ -105,6 +108,11 @@ class Call : public CallBase {
   Request& request() { return *request_; }
   Response& response() { return *response_; }
   void succeed() { reply(*response_); }
+  // Of a read.
+  void succeed(const node::AsOf& as_of) {
+    convert(as_of, *response_->mutable_as_of());
+    succeed();
+  }
 
   [[nodiscard]] base::Error refusal(const chat::CommandResult& result) const override {
     auto error = chat::to_error(result);

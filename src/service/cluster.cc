@@ -83,7 +83,7 @@ void begin_status(const std::shared_ptr<Stream>& stream, std::uint32_t interval_
 }  // namespace
 
 void get_status(const CallPtr<v1::GetStatusRequest, v1::GetStatusResponse>& call) {
-  if (call->is_admin()) {
+  if (call->is_operator()) {
     fill_status(call->service(), call->response());
     call->succeed();
     return;
@@ -108,7 +108,7 @@ void watch_status(const std::shared_ptr<Stream>& stream, const v1::WatchStatusRe
     stream->finish(error);
     return;
   }
-  if (stream->is_admin()) {
+  if (stream->is_operator()) {
     begin_status(stream, interval_ms);
     return;
   }
@@ -129,7 +129,7 @@ void watch_status(const std::shared_ptr<Stream>& stream, const v1::WatchStatusRe
 }
 
 void backup(const std::shared_ptr<Stream>& stream, const v1::BackupRequest&) {
-  if (stream->is_admin()) {
+  if (stream->is_operator()) {
     stream->service().node.back_up(std::make_shared<BackupStream>(stream));
   } else {
     stream->finish(admin_only("Backup"));

@@ -31,10 +31,52 @@ void convert(const node::PeerView& peer, v1::Node& out) {
   out.set_disk_full(peer.is_disk_full);
 }
 
-template <class Ids>
-void add_ids(const std::vector<chat::MessageId>& from, Ids& out) {
+void add_ids(const auto& from, auto& out) {
   for (const auto id : from) {
     out.Add(id.value());
+  }
+}
+
+void put_quote(const chat::Quote& quote, v1::Quote& out) {
+  out.set_message_id(quote.id.value());
+  if (!quote.sender.is_none()) {
+    out.set_sender(quote.sender_name);
+    out.set_sender_id(quote.sender.value());
+    out.set_text(quote.text);
+    set_time(*out.mutable_sent_at(), quote.sent_at_unix_ms);
+  }
+}
+
+void put_details(const chat::MessageDetails& details, chat::AccountId viewer, v1::MessageDetails& out) {
+  out.set_version(details.version.value());
+  if (!details.reply_to.id.is_none()) {
+    put_quote(details.reply_to, *out.mutable_reply_to());
+  }
+  if (details.edited_at_unix_ms != 0) {
+    set_time(*out.mutable_edited_at(), details.edited_at_unix_ms);
+  }
+  out.set_retracted(details.is_retracted);
+  out.set_pinned(details.is_pinned);
+  for (const chat::Reaction& reaction : details.reactions) {
+    v1::Reaction& one = *out.add_reactions();
+    one.set_emoji(reaction.emoji);
+    one.set_count(static_cast<std::uint32_t>(reaction.accounts.size()));
+    one.mutable_names()->Add(reaction.names.begin(), reaction.names.end());
+    one.set_mine(std::ranges::find(reaction.accounts, viewer) != reaction.accounts.end());
+  }
+  for (const chat::AccountId account : details.mentioned) {
+    account.is_none() ? out.set_mentions_all(true) : out.add_mentioned_ids(account.value());
+  }
+}
+
+// An event is shared by members who may read from different places on.
+void put_message_of(const chat::Event& event, const chat::Message& message, chat::AccountId viewer,
+                    v1::Message& out) {
+  service::convert(message, viewer, out);
+  if (event.room && out.details().has_reply_to() &&
+      message.details->reply_to.id <= find_listener(event.room, viewer)->reads_after) {
+    out.mutable_details()->clear_reply_to();
+    put_quote({.id = message.details->reply_to.id}, *out.mutable_details()->mutable_reply_to());
   }
 }
 
@@ -54,7 +96,17 @@ void convert(const chat::Account& account, v1::Account& out) {
 void convert(const chat::Message& message, chat::AccountId viewer, v1::Message& out) {
   out.set_id(message.id.value());
   out.set_sender(message.sender_name);
-  out.set_recipient(message.recipient_name);
+  if (!message.recipient.is_none()) {
+    out.set_recipient(message.recipient_name);
+  } else {
+    out.set_room_id(message.conversation.value());
+    if (!message.recipient_name.empty()) {
+      out.mutable_details()->set_room(message.recipient_name);
+    }
+  }
+  if (message.details) {
+    put_details(*message.details, viewer, *out.mutable_details());
+  }
   out.set_body(message.body);
   set_time(*out.mutable_sent_at(), message.sent_at_unix_ms);
   out.set_read(message.read);
@@ -82,6 +134,47 @@ void convert(const chat::UnreadRow& row, v1::UnreadCount& out) {
   out.set_unread_count(row.unread_count);
 }
 
+void convert(const chat::Hit& hit, chat::AccountId viewer, v1::Hit& out) {
+  convert(hit.message, viewer, *out.mutable_message());
+  if (!hit.before.id.is_none()) {
+    put_quote(hit.before, *out.mutable_before());
+  }
+  if (!hit.after.id.is_none()) {
+    put_quote(hit.after, *out.mutable_after());
+  }
+}
+
+void convert(const chat::Profile& profile, bool is_online, v1::Profile& out) {
+  out.set_account_id(profile.account.value());
+  out.set_name(profile.name);
+  out.set_display_name(profile.display_name);
+  out.set_about(profile.about);
+  out.set_online(is_online);
+  out.set_gone(!profile.is_alive);
+}
+
+void convert(const chat::RoomView& view, v1::Room& out) {
+  out.set_id(view.room.id.value());
+  out.set_name(view.room.name);
+  out.set_topic(view.room.topic);
+  out.set_by_invitation(view.room.by_invitation);
+  out.set_hides_past(view.room.hides_past);
+  out.set_archived(view.room.is_archived);
+  out.set_member_count(view.room.member_count);
+  if (!view.seat) {
+    return;
+  }
+  v1::Seat& seat = *out.mutable_seat();
+  seat.set_owner(view.seat->is_owner);
+  seat.set_muted(view.seat->is_muted);
+  seat.set_read_up_to(view.seat->read_up_to.value());
+  seat.set_unread_count(view.unread_count);
+  seat.set_mention_count(view.mention_count);
+  if (!view.last_message.id.is_none()) {
+    put_quote(view.last_message, *seat.mutable_last_message());
+  }
+}
+
 void convert(const node::AsOf& as_of, v1::AsOf& out) {
   out.set_position(as_of.position.value());
   if (as_of.age_ms) {
@@ -98,7 +191,7 @@ void convert(const chat::Event& event, chat::AccountId viewer, v1::WatchResponse
   std::visit(
       [&]<class What>(const What& what) {
         if constexpr (std::is_same_v<What, chat::MessageSent>) {
-          convert(what.message, viewer, *out.mutable_message());
+          put_message_of(event, what.message, viewer, *out.mutable_message());
         } else if constexpr (std::is_same_v<What, chat::MessagesRead>) {
           add_ids(what.message_ids, *out.mutable_read()->mutable_message_ids());
           out.mutable_read()->set_reader(what.reader_name);
@@ -107,6 +200,24 @@ void convert(const chat::Event& event, chat::AccountId viewer, v1::WatchResponse
         } else if constexpr (std::is_same_v<What, chat::AccountGone>) {
           out.mutable_account_gone()->set_name(what.name);
           out.mutable_account_gone()->set_account_id(what.account.value());
+        } else if constexpr (std::is_same_v<What, chat::MessageChanged>) {
+          v1::MessageChanged& changed = *out.mutable_message_changed();
+          put_message_of(event, what.message, viewer, *changed.mutable_message());
+          changed.set_change(static_cast<v1::MessageChange>(what.change));
+          changed.set_actor(what.actor_name);
+          changed.set_emoji(what.emoji);
+        } else if constexpr (std::is_same_v<What, chat::RoomChanged>) {
+          v1::RoomChanged& changed = *out.mutable_room_changed();
+          convert(chat::RoomView{.room = what.room}, *changed.mutable_room());
+          changed.set_change(static_cast<v1::MemberChange>(what.change));
+          changed.set_actor(what.actor_name);
+          add_ids(what.accounts, *changed.mutable_account_ids());
+        } else if constexpr (std::is_same_v<What, chat::SeatChanged>) {
+          out.mutable_seat_changed()->set_room_id(what.room.value());
+          out.mutable_seat_changed()->set_read_up_to(what.read_up_to.value());
+          out.mutable_seat_changed()->set_muted(what.is_muted);
+        } else if constexpr (std::is_same_v<What, chat::ProfileChanged>) {
+          convert(what.profile, false, *out.mutable_profile_changed());
         } else {
           static_assert(std::is_same_v<What, chat::SessionsEnded>);  // ends watches, shown to nobody
         }

@@ -13,22 +13,35 @@
 #include "base/limits.h"
 #include "chat/command.h"
 #include "chat/request_digest.h"
+#include "chat/validate.h"
 #include "service/call.h"
 
 namespace parley::service {
 
-// True: one of the results is an error, and the call has ended with the first such.
-template <class... Results>
-[[nodiscard]] bool refused_any(CallBase& call, const Results&... results) {
-  bool refused = false;
-  const auto look = [&](const auto& result) {
-    if (!refused && !result) {
-      call.fail(result.error());
-      refused = true;
+[[nodiscard]] std::optional<base::Error> first_error(const auto&... results) {
+  std::optional<base::Error> error;
+  const auto look = [&error](const auto& result) {
+    if (!error && !result) {
+      error = result.error();
     }
   };
   (look(results), ...);
-  return refused;
+  return error;
+}
+
+// True: one of the results is an error, and the call has ended with the first such.
+[[nodiscard]] bool refused_any(CallBase& call, const auto&... results) {
+  if ((results.has_value() && ...)) {
+    return false;
+  }
+  call.fail(*first_error(results...));
+  return true;
+}
+
+// Of a field that may be absent.
+template <class T>
+[[nodiscard]] std::optional<T> given(bool is_there, T value) {
+  return is_there ? std::optional(std::move(value)) : std::nullopt;
 }
 
 // A command with the digest of its content.
@@ -48,6 +61,27 @@ template <class Command>
                              std::string(field) + " must be at most 2^63 - 1, not " + std::to_string(id));
   error.field = field;
   error.limit = "0 to 2^63 - 1";
+  return std::unexpected(std::move(error));
+}
+
+[[nodiscard]] inline base::Result<chat::Whom> check_whom(const std::string& name, std::uint64_t account_id) {
+  auto folded = chat::check_name(name);
+  if (const auto id = check_id("account_id", account_id); !folded || !id) {
+    return std::unexpected(folded ? id.error() : folded.error());
+  }
+  return chat::Whom{*std::move(folded), chat::AccountId(account_id)};
+}
+
+// `allowed` ends the sentence "… must be".
+[[nodiscard]] inline base::Result<void> check_that(bool holds, const std::string& field,
+                                                   std::string_view allowed) {
+  if (holds) {
+    return {};
+  }
+  auto error = base::refused(base::Code::invalid_argument, "INVALID_VALUE",
+                             field + " must be " + std::string(allowed));
+  error.field = field;
+  error.limit = allowed;
   return std::unexpected(std::move(error));
 }
 

@@ -1,6 +1,5 @@
-// The handlers of the API's methods, one file a subject: accounts.cc, sessions.cc, messages.cc, cluster.cc,
-// orders.cc, watch.cc. Each is given a parsed request and ends its call, sooner or later. Private to service.
-// Owned by: nobody. Any thread.
+// The handlers of the API's methods, one file a subject. Each is given a parsed request and ends its call,
+// sooner or later. Private to service. Owned by: nobody. Any thread.
 #pragma once
 
 #include <memory>
@@ -21,8 +20,26 @@ void list_accounts(const CallPtr<v1::ListAccountsRequest, v1::ListAccountsRespon
 void log_in(const CallPtr<v1::LogInRequest, v1::LogInResponse>& call);
 void log_out(const CallPtr<v1::LogOutRequest, v1::LogOutResponse>& call);
 void change_password(const CallPtr<v1::ChangePasswordRequest, v1::ChangePasswordResponse>& call);
+void list_sessions(const CallPtr<v1::ListSessionsRequest, v1::ListSessionsResponse>& call);
+void end_sessions(const CallPtr<v1::EndSessionsRequest, v1::EndSessionsResponse>& call);
+// admins.cc
+void get_registration(const CallPtr<v1::GetRegistrationRequest, v1::GetRegistrationResponse>& call);
+void set_registration(const CallPtr<v1::SetRegistrationRequest, v1::SetRegistrationResponse>& call);
+void list_people(const CallPtr<v1::ListPeopleRequest, v1::ListPeopleResponse>& call);
+void set_standing(const CallPtr<v1::SetStandingRequest, v1::SetStandingResponse>& call);
+void list_audit_log(const CallPtr<v1::ListAuditLogRequest, v1::ListAuditLogResponse>& call);
+// links.cc
+void create_invitation(const CallPtr<v1::CreateInvitationRequest, v1::CreateInvitationResponse>& call);
+void create_reset_link(const CallPtr<v1::CreateResetLinkRequest, v1::CreateResetLinkResponse>& call);
+void get_link(const CallPtr<v1::GetLinkRequest, v1::GetLinkResponse>& call);
+void list_links(const CallPtr<v1::ListLinksRequest, v1::ListLinksResponse>& call);
+void revoke_link(const CallPtr<v1::RevokeLinkRequest, v1::RevokeLinkResponse>& call);
+void reset_password(const CallPtr<v1::ResetPasswordRequest, v1::ResetPasswordResponse>& call);
 // messages.cc
 void send_message(const CallPtr<v1::SendMessageRequest, v1::SendMessageResponse>& call);
+// Without request key and authority. `prefix` stands before the field that an error names.
+[[nodiscard]] base::Result<chat::SendMessage> check_send(const v1::SendMessageRequest& request,
+                                                         const std::string& prefix);
 // send_many.cc
 void send_messages(const CallPtr<v1::SendMessagesRequest, v1::SendMessagesResponse>& call);
 // messages.cc
@@ -31,6 +48,28 @@ void list_conversations(const CallPtr<v1::ListConversationsRequest, v1::ListConv
 void mark_read(const CallPtr<v1::MarkReadRequest, v1::MarkReadResponse>& call);
 void delete_messages(const CallPtr<v1::DeleteMessagesRequest, v1::DeleteMessagesResponse>& call);
 void get_unread_counts(const CallPtr<v1::GetUnreadCountsRequest, v1::GetUnreadCountsResponse>& call);
+void search_messages(const CallPtr<v1::SearchMessagesRequest, v1::SearchMessagesResponse>& call);
+// changes.cc
+void get_message(const CallPtr<v1::GetMessageRequest, v1::GetMessageResponse>& call);
+void edit_message(const CallPtr<v1::EditMessageRequest, v1::EditMessageResponse>& call);
+void retract_message(const CallPtr<v1::RetractMessageRequest, v1::RetractMessageResponse>& call);
+void react(const CallPtr<v1::ReactRequest, v1::ReactResponse>& call);
+void pin_message(const CallPtr<v1::PinMessageRequest, v1::PinMessageResponse>& call);
+// people.cc
+void set_profile(const CallPtr<v1::SetProfileRequest, v1::SetProfileResponse>& call);
+void get_profiles(const CallPtr<v1::GetProfilesRequest, v1::GetProfilesResponse>& call);
+void find_people(const CallPtr<v1::FindPeopleRequest, v1::FindPeopleResponse>& call);
+// rooms.cc
+void create_room(const CallPtr<v1::CreateRoomRequest, v1::CreateRoomResponse>& call);
+void update_room(const CallPtr<v1::UpdateRoomRequest, v1::UpdateRoomResponse>& call);
+void get_room(const CallPtr<v1::GetRoomRequest, v1::GetRoomResponse>& call);
+void list_rooms(const CallPtr<v1::ListRoomsRequest, v1::ListRoomsResponse>& call);
+void join_room(const CallPtr<v1::JoinRoomRequest, v1::JoinRoomResponse>& call);
+void leave_room(const CallPtr<v1::LeaveRoomRequest, v1::LeaveRoomResponse>& call);
+void change_members(const CallPtr<v1::ChangeMembersRequest, v1::ChangeMembersResponse>& call);
+void list_members(const CallPtr<v1::ListMembersRequest, v1::ListMembersResponse>& call);
+void mark_room_read(const CallPtr<v1::MarkRoomReadRequest, v1::MarkRoomReadResponse>& call);
+void mute_room(const CallPtr<v1::MuteRoomRequest, v1::MuteRoomResponse>& call);
 // watch.cc
 void watch(const std::shared_ptr<Stream>& stream, const v1::WatchRequest& request);
 // cluster.cc

@@ -1,4 +1,4 @@
-// SendMessage, ListMessages, ListConversations, MarkRead, DeleteMessages, GetUnreadCounts.
+// SendMessage, ListMessages, ListConversations, MarkRead, DeleteMessages, GetUnreadCounts, SearchMessages.
 #include <memory>
 #include <span>
 #include <string>
@@ -8,6 +8,7 @@
 #include "service/authorize.h"
 #include "service/convert.h"
 #include "service/fields.h"
+#include "service/formats.h"
 #include "service/handlers.h"
 
 namespace parley::service {
@@ -46,29 +47,35 @@ void write_set(const CallPtr<Request, Response>& call) {
 
 }  // namespace
 
+base::Result<chat::SendMessage> check_send(const v1::SendMessageRequest& request, const std::string& prefix) {
+  const bool is_direct = request.room_id() == 0;
+  auto recipient = is_direct ? chat::check_name(request.recipient(), prefix + "recipient") : std::string();
+  const bool has_both = !is_direct && (!request.recipient().empty() || request.recipient_id() != 0);
+  if (auto error = first_error(recipient, chat::check_body(request.body(), prefix + "body"),
+                               check_that(!has_both, prefix + "recipient", "empty where there is a room_id"),
+                               check_id(prefix + "recipient_id", request.recipient_id()),
+                               check_id(prefix + "room_id", request.room_id()),
+                               check_id(prefix + "reply_to", request.reply_to()))) {
+    return std::unexpected(*std::move(error));
+  }
+  return chat::SendMessage{.recipient = *std::move(recipient),
+                           .recipient_id = chat::AccountId(request.recipient_id()),
+                           .body = request.body(),
+                           .room = chat::RoomId(request.room_id()),
+                           .reply_to = chat::MessageId(request.reply_to())};
+}
+
 void send_message(const CallPtr<v1::SendMessageRequest, v1::SendMessageResponse>& call) {
-  auto& request = call->request();
-  auto recipient = chat::check_name(request.recipient(), "recipient");
-  const auto body = chat::check_body(request.body());
-  const auto request_id = request_id_of(*call, request.request_id());
-  if (refused_any(*call, recipient, body, request_id, check_id("recipient_id", request.recipient_id()))) {
+  auto message = check_send(call->request(), {});
+  if (refused_any(*call, message)) {
     return;
   }
-  write_as_session(
-      call,
-      [call = call.get(), id = *request_id,
-       recipient = *std::move(recipient)](const chat::Authority& authority) {
-        return sealed(chat::SendMessage{.request = {.id = id},
-                                        .authority = authority,
-                                        .recipient = recipient,
-                                        .recipient_id = chat::AccountId(call->request().recipient_id()),
-                                        .body = call->request().body()});
-      },
-      [call](const chat::CommandResult& result) {
-        convert(result.message, result.account, *call->response().mutable_message());
-        call->response().set_position(result.position.value());
-        call->succeed();
-      });
+  write_formatted(call, call->request().request_id(), *std::move(message),
+                  [call](const chat::CommandResult& result) {
+                    convert(result.message, result.account, *call->response().mutable_message());
+                    call->response().set_position(result.position.value());
+                    call->succeed();
+                  });
 }
 
 void list_messages(const CallPtr<v1::ListMessagesRequest, v1::ListMessagesResponse>& call) {
@@ -76,8 +83,13 @@ void list_messages(const CallPtr<v1::ListMessagesRequest, v1::ListMessagesRespon
   chat::MessageQuery query{.conversation = chat::ConversationId(request.conversation_id()),
                            .unread_only = request.unread_only(),
                            .newest_first = request.newest_first(),
-                           .page = page_of(request.page_size(), request.page_token())};
-  if (refused_any(*call, check_page_size(request.page_size()),
+                           .page = page_of(request.page_size(), request.page_token()),
+                           .beyond = chat::MessageId(request.beyond_id()),
+                           .pinned_only = request.pinned_only()};
+  const bool is_inbox = request.peer().empty() && request.conversation_id() == 0;
+  if (refused_any(*call, check_id("beyond_id", request.beyond_id()),
+                  check_that(!is_inbox || !query.pinned_only, "pinned_only", "of one conversation"),
+                  check_page_size(request.page_size()),
                   check_id("conversation_id", request.conversation_id()))) {
     return;
   }
@@ -156,6 +168,33 @@ void get_unread_counts(const CallPtr<v1::GetUnreadCountsRequest, v1::GetUnreadCo
                     convert(as_of, *response.mutable_as_of());
                     call->succeed();
                   });
+}
+
+void search_messages(const CallPtr<v1::SearchMessagesRequest, v1::SearchMessagesResponse>& call) {
+  const auto query = chat::parse_search(call->request().query(), call->request().utc_offset_minutes());
+  const auto session = session_of(call->node(), call->authorization());
+  if (refused_any(*call, query, check_page_size(call->request().page_size()), session)) {
+    return;
+  }
+  // After the barrier, what was acknowledged is committed here.
+  read_as_session(
+      call, false,
+      [call, query, session](chat::Reader&, const chat::SessionInfo& caller, const node::AsOf& as_of) {
+        auto answer = [call, viewer = caller.account, as_of](const base::Result<node::Found>& found) {
+          if (refused_any(*call, found)) {
+            return;
+          }
+          for (const chat::Hit& hit : found->hits.items) {
+            convert(hit, viewer, *call->response().add_hits());
+          }
+          call->response().set_next_page_token(found->hits.next_page_token);
+          call->response().set_incomplete(!found->is_complete);
+          call->succeed({found->position, as_of.age_ms, as_of.cluster_id});
+        };
+        call->node().search({*session, *query,
+                             page_of(call->request().page_size(), call->request().page_token()),
+                             call->deadline(), std::move(answer)});
+      });
 }
 
 }  // namespace parley::service

@@ -18,9 +18,10 @@ struct MethodInfo {
   std::string_view service;  // "parley.v1.MessageService"
   std::string_view name;     // "SendMessage"
   MethodKind kind = MethodKind::unary;
-  bool is_write = false;    // an error without further word may mean that it was done
-  bool stays_here = false;  // it is about the node that was called: no other answers it
-  bool is_order = false;    // an operator's, who needs no token and comes over the admin socket alone
+  bool is_write = false;      // an error without further word may mean that it was done
+  bool stays_here = false;    // it is about the node that was called: no other answers it
+  bool is_order = false;      // an operator's, who needs no token and comes over the admin socket alone
+  bool is_of_access = false;  // about accounts: where it came from matters
 };
 
 // Its place in methods(), counted from 1.

@@ -2,17 +2,81 @@
 
 #include <sodium.h>
 
+#include <algorithm>
 #include <array>
 #include <cstdint>
 #include <memory>
 #include <utility>
 
 #include "chat/errors.h"
+#include "chat/format_limits.h"
 #include "chat/token.h"
 #include "service/fields.h"
+#include "service/formats.h"
 
 namespace parley::service {
 namespace {
+
+// One password at one name.
+struct Guess {
+  chat::NameKey name;
+  std::optional<chat::Credentials> credentials;  // nothing: nobody has the name
+  std::optional<chat::Origin> origin;            // nothing: this cluster does not count guesses yet
+
+  [[nodiscard]] chat::AccountId account() const {
+    return credentials ? credentials->account.id : chat::AccountId();
+  }
+};
+
+base::Error too_many_guesses(std::int64_t wait_ms) {
+  constexpr std::int64_t kMinute_ms = 60'000;
+  wait_ms = std::clamp<std::int64_t>(wait_ms, 1'000, chat::kGuessLifetime_ms);
+  const std::int64_t minutes = (wait_ms + kMinute_ms - 1) / kMinute_ms;
+  auto error = chat::error_of(chat::Verdict::too_many_guesses);
+  error.message = "Too many wrong passwords. Try again in " +
+                  (minutes == 1 ? "a minute." : std::to_string(minutes) + " minutes.");
+  error.retry_after_ms = static_cast<std::uint32_t>(wait_ms);
+  return error;
+}
+
+// Beyond its budget a guess costs neither a hash nor an entry.
+void verify(const CallBasePtr& call, chat::Reader& reader, const Guess& guess, std::string password,
+            std::move_only_function<void(bool is_right)> then) {
+  const chat::Origin from = call->origin();
+  const auto budget = reader.guess_budget(guess.name, guess.account(), from);
+  if (refused_any(*call, budget)) {
+    return;
+  }
+  if (budget->spent_until_unix_ms) {
+    call->fail(too_many_guesses(*budget->spent_until_unix_ms - call->node().server_time_unix_ms()));
+    return;
+  }
+  call->service().passwords.verify(
+      guess.credentials ? guess.credentials->password_hash : std::string(), std::move(password),
+      {from.network, budget->suspicion}, call->deadline(),
+      [call, then = std::move(then)](const base::Result<bool>& is_right) mutable {
+        if (!refused_any(*call, is_right)) {
+          then(*is_right);
+        }
+      });
+}
+
+// As write_command; `wrong` is said where the log finds that the password is not, or no longer, the
+// account's.
+void write_guess(const CallBasePtr& call, chat::Command command, base::Error wrong, WriteAnswer answer) {
+  propose(call, std::move(command),
+          [call, wrong = std::move(wrong),
+           answer = std::move(answer)](const chat::CommandResult& result) mutable {
+            if (result.verdict == chat::Verdict::done) {
+              answer(result);
+            } else if (result.verdict == chat::Verdict::too_many_guesses) {
+              call->fail(too_many_guesses(chat::kGuessLifetime_ms));
+            } else {
+              call->fail(result.verdict == chat::Verdict::password_changed ? std::move(wrong)
+                                                                           : chat::to_error(result));
+            }
+          });
+}
 
 struct Opening {
   CallBasePtr call;
@@ -22,84 +86,60 @@ struct Opening {
   std::move_only_function<void(const OpenedSession&)> opened;
 };
 
-void log_in_with(const std::shared_ptr<Opening>& opening, const chat::Credentials& credentials) {
+void log_in_with(const std::shared_ptr<Opening>& opening, const Guess& guess, bool is_right) {
   const auto& call = opening->call;
   auto token = new_token(call->node());
-  if (!token) {
-    call->fail(std::move(token).error());
+  if (refused_any(*call, token)) {
     return;
   }
-  chat::LogIn command{.request = {.id = new_request_id(call->node())},
-                      .account = credentials.account.id,
-                      .checked = credentials.version,
-                      .session = token->hash};
-  call->note_proposed();
-  call->node().write(
-      sealed(std::move(command)), call->deadline(),
-      [opening, token = *std::move(token)](base::Result<chat::CommandResult> result) mutable {
-        opening->call->post([opening, token = std::move(token), result = std::move(result)]() mutable {
-          if (!result) {
-            opening->call->fail(std::move(result).error());
-          } else if (result->verdict == chat::Verdict::password_changed ||
-                     result->verdict == chat::Verdict::session_ended) {
-            // Account or password went between the check and apply: nobody there, then.
-            opening->call->fail(opening->wrong);
-          } else if (result->verdict != chat::Verdict::done) {
-            opening->call->fail(chat::to_error(*result));
-          } else {
-            opening->call->service().sessions.add(token.hash, result->account);
-            opening->opened({std::move(token.text), *std::move(result)});
-          }
-        });
-      });
-}
-
-void check_opening(const std::shared_ptr<Opening>& opening, std::optional<chat::Credentials> credentials) {
-  const auto& call = opening->call;
-  std::string hash = credentials ? credentials->password_hash : std::string();
-  call->service().passwords.verify(
-      std::move(hash), std::move(opening->password), call->deadline(),
-      [opening, credentials = std::move(credentials)](const base::Result<bool>& matches) {
-        if (!matches) {
-          opening->call->fail(matches.error());
-        } else if (!*matches) {
-          opening->call->fail(opening->wrong);
-        } else {
-          log_in_with(opening, *credentials);
-        }
-      });
+  if (!is_right && !guess.origin) {
+    call->fail(opening->wrong);
+    return;
+  }
+  const chat::RequestKey request{.id = new_request_id(call->node())};
+  auto command = is_right
+                     ? sealed(chat::LogIn{request, guess.account(), guess.credentials->version, token->hash,
+                                          guess.origin})
+                     : sealed(chat::WrongPassword{request, {}, *guess.origin, guess.name, guess.account()});
+  write_guess(call, std::move(command), opening->wrong,
+              [opening, token = *std::move(token)](const chat::CommandResult& result) {
+                opening->call->service().sessions.add(token.hash, result.account);
+                opening->opened({token.text, result});
+              });
 }
 
 struct CheckedWrite {
   CallBasePtr call;
   chat::SessionHash session;
   PasswordWrite write;
-  chat::PasswordVersion wrong_for;  // the version that the password was found not to be
 };
 
-void begin(const std::shared_ptr<CheckedWrite>& checked);
-
-// Refuses with `error` unless this write has been done before. In the snapshot that says so.
-void refuse_unless_remembered(const std::shared_ptr<CheckedWrite>& checked, chat::Reader& reader,
-                              chat::AccountId account, base::Error error) {
-  const auto& call = checked->call;
-  auto remembered = reader.remembered(checked->write.make({account, checked->session}, {}));
-  if (!remembered) {
-    call->fail(std::move(remembered).error());
-  } else if (!*remembered) {
-    call->fail(std::move(error));
-  } else if ((*remembered)->verdict != chat::Verdict::done) {
-    call->fail(chat::to_error(**remembered));
-  } else {
-    checked->write.answer(**remembered);
-  }
+base::Error wrong_password() {
+  auto wrong = base::refused(base::Code::unauthenticated, "WRONG_PASSWORD", "The password is wrong.");
+  wrong.field = "password";
+  return wrong;
 }
 
-void propose(const std::shared_ptr<CheckedWrite>& checked, const chat::Credentials& credentials) {
-  auto command = checked->write.make({credentials.account.id, checked->session}, credentials.version);
-  auto write = [checked](chat::Command ready) {
-    write_command(checked->call, std::move(ready), std::move(checked->write.answer));
+// A wrong one is prepared, too: the time would tell.
+void write_checked(const std::shared_ptr<CheckedWrite>& checked, const Guess& guess, bool is_right) {
+  if (!is_right && !guess.origin) {
+    checked->call->fail(wrong_password());
+    return;
+  }
+  const chat::Authority authority{guess.account(), checked->session};
+  auto write = [checked, guess, authority, is_right](chat::Command ready) {
+    if (!is_right) {
+      ready = chat::WrongPassword{*chat::request_key(ready),
+                                  authority,
+                                  *guess.origin,
+                                  guess.name,
+                                  guess.account(),
+                                  std::holds_alternative<chat::DeleteAccount>(ready)};
+    }
+    write_guess(checked->call, std::move(ready), is_right ? chat::wrong_name_or_password() : wrong_password(),
+                std::move(checked->write.answer));
   };
+  auto command = checked->write.make(authority, guess.credentials->version, guess.origin);
   if (checked->write.prepare) {
     checked->write.prepare(std::move(command), std::move(write));
   } else {
@@ -107,55 +147,26 @@ void propose(const std::shared_ptr<CheckedWrite>& checked, const chat::Credentia
   }
 }
 
-void verify(const std::shared_ptr<CheckedWrite>& checked, chat::Credentials credentials) {
+// Rule 5: session, password and remembered result are those of one snapshot.
+void check_write(const std::shared_ptr<CheckedWrite>& checked, chat::Reader& reader) {
   const auto& call = checked->call;
-  std::string hash = credentials.password_hash;
-  call->service().passwords.verify(
-      std::move(hash), checked->write.password, call->deadline(),
-      [checked, credentials = std::move(credentials)](const base::Result<bool>& matches) {
-        if (!matches) {
-          checked->call->fail(matches.error());
-        } else if (*matches) {
-          propose(checked, credentials);
-        } else {
-          checked->wrong_for = credentials.version;
-          begin(checked);
-        }
-      });
-}
-
-// Each round is one snapshot: a wrong password is refused only by one in which it is still wrong and the
-// write is not remembered. Ends at the latest with the call's deadline, which the node keeps.
-void begin(const std::shared_ptr<CheckedWrite>& checked) {
-  checked->call->service().barrier->read(
-      checked->call->deadline(), [checked](base::Result<chat::Reader*> reader, const node::AsOf&) {
-        const auto& call = checked->call;
-        if (!reader) {
-          call->fail(std::move(reader).error());
-          return;
-        }
-        auto info = (*reader)->session(checked->session);
-        if (!info) {
-          call->fail(std::move(info).error());
-          return;
-        }
-        if (!*info) {
-          refuse_unless_remembered(checked, **reader, {}, chat::session_ended());
-          return;
-        }
-        auto credentials = (*reader)->credentials((*info)->account);
-        if (!credentials) {
-          call->fail(std::move(credentials).error());
-        } else if (!*credentials) {
-          refuse_unless_remembered(checked, **reader, (*info)->account, chat::session_ended());
-        } else if ((*credentials)->version == checked->wrong_for) {
-          auto wrong = base::refused(base::Code::unauthenticated, "WRONG_PASSWORD", "The password is wrong.");
-          wrong.field = "password";
-          refuse_unless_remembered(checked, **reader, (*info)->account, std::move(wrong));
-        } else {
-          verify(checked, **std::move(credentials));
-        }
-      });
+  const auto info = reader.session(checked->session);
+  const chat::AccountId account = info && *info ? (*info)->account : chat::AccountId();
+  const auto remembered = reader.remembered(checked->write.make({account, checked->session}, {}, {}));
+  const auto credentials = reader.credentials(account);
+  if (refused_any(*call, info, remembered, credentials)) {
+    return;
+  }
+  if (*remembered && (*remembered)->verdict == chat::Verdict::done) {
+    checked->write.answer(**remembered);
+  } else if (*remembered || !*credentials) {
+    call->fail(*remembered ? chat::to_error(**remembered) : chat::session_ended());
+  } else {
+    const Guess guess{chat::key_of_name((*credentials)->account.name), *credentials,
+                      origin_if_understood(*call)};
+    verify(call, reader, guess, std::move(checked->write.password),
+           [checked, guess](bool is_right) { write_checked(checked, guess, is_right); });
+  }
 }
 
 }  // namespace
@@ -170,27 +181,19 @@ base::Result<chat::NewToken> new_token(const node::ChatNode& node) {
   return chat::make_token(*key, random);
 }
 
-void open_session(const CallBasePtr& call, FindCredentials find, std::string password, base::Error wrong,
-                  std::move_only_function<void(const OpenedSession&)> opened) {
-  if (!call->node().token_key()) {
-    call->fail(not_founded());
-    return;
-  }
+void open_session(const CallBasePtr& call, chat::NameKey name, FindCredentials find, std::string password,
+                  base::Error wrong, std::move_only_function<void(const OpenedSession&)> opened) {
   auto opening = std::make_shared<Opening>(
       Opening{call, std::move(find), std::move(password), std::move(wrong), std::move(opened)});
-  call->service().barrier->read(call->deadline(),
-                                [opening](base::Result<chat::Reader*> reader, const node::AsOf&) {
-                                  if (!reader) {
-                                    opening->call->fail(std::move(reader).error());
-                                    return;
-                                  }
-                                  auto credentials = opening->find(**reader);
-                                  if (!credentials) {
-                                    opening->call->fail(std::move(credentials).error());
-                                  } else {
-                                    check_opening(opening, *std::move(credentials));
-                                  }
-                                });
+  read_as_anybody(call, false, [call, name, opening](chat::Reader& reader, const node::AsOf&) {
+    const auto credentials = opening->find(reader);
+    if (refused_any(*call, credentials)) {
+      return;
+    }
+    const Guess guess{name, *credentials, origin_if_understood(*call)};
+    verify(call, reader, guess, std::move(opening->password),
+           [opening, guess](bool is_right) { log_in_with(opening, guess, is_right); });
+  });
 }
 
 void write_with_password(const CallBasePtr& call, PasswordWrite write) {
@@ -199,7 +202,9 @@ void write_with_password(const CallBasePtr& call, PasswordWrite write) {
     call->fail(session.error());
     return;
   }
-  begin(std::make_shared<CheckedWrite>(CheckedWrite{call, *session, std::move(write), {}}));
+  const auto checked = std::make_shared<CheckedWrite>(CheckedWrite{call, *session, std::move(write)});
+  read_as_anybody(call, false,
+                  [checked](chat::Reader& reader, const node::AsOf&) { check_write(checked, reader); });
 }
 
 }  // namespace parley::service

@@ -1,6 +1,6 @@
 // Passwords against accounts: checked in the pool, outside any snapshot, and the version that was checked
-// goes into the command, so that apply refuses it once the password has changed (rule 4). Private to service.
-// Owned by: nobody. Any thread.
+// goes into the command, so that apply refuses it once the password has changed (rule 4). A wrong one is
+// counted in the log before anybody is told (rule 18). Private to service. Owned by: nobody. Any thread.
 #pragma once
 
 #include <functional>
@@ -19,16 +19,18 @@ struct OpenedSession {
   std::string token;
   chat::CommandResult result;
 };
-void open_session(const CallBasePtr& call, FindCredentials find, std::string password, base::Error wrong,
-                  std::move_only_function<void(const OpenedSession&)> opened);
+void open_session(const CallBasePtr& call, chat::NameKey name, FindCredentials find, std::string password,
+                  base::Error wrong, std::move_only_function<void(const OpenedSession&)> opened);
 
 // A write of a session that needs the account's password as well. `make` is given the checked version; before
 // a refusal because of token or password the write's remembered result is looked up in the same snapshot, by
 // `make` with no version (rule 5).
 struct PasswordWrite {
   std::string password;
-  std::function<chat::Command(const chat::Authority&, chat::PasswordVersion)> make;
-  // Makes the command ready once the password matched (hashes a new one); none: at once.
+  std::function<chat::Command(const chat::Authority&, chat::PasswordVersion,
+                              const std::optional<chat::Origin>&)>
+      make;
+  // Makes the command ready once the password is checked (hashes a new one); none: at once.
   std::move_only_function<void(chat::Command, std::move_only_function<void(chat::Command)>)> prepare;
   WriteAnswer answer;
 };

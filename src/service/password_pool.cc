@@ -6,7 +6,9 @@
 #include <array>
 #include <chrono>
 #include <cstdio>
+#include <map>
 #include <optional>
+#include <ranges>
 #include <string_view>
 #include <utility>
 
@@ -85,7 +87,7 @@ base::Error stopped() {
 }  // namespace
 
 PasswordPool::PasswordPool(const PasswordCost& cost, std::size_t threads, std::size_t max_waiting)
-    : cost_(cost), jobs_("passwords", max_waiting) {
+    : cost_(cost), max_waiting_(max_waiting) {
   base::ensure(sodium_init() >= 0, "libsodium starts");
   std::array<char, 32> random{};
   randombytes_buf(random.data(), random.size());
@@ -99,8 +101,11 @@ PasswordPool::PasswordPool(const PasswordCost& cost, std::size_t threads, std::s
 PasswordPool::~PasswordPool() { stop(); }
 
 void PasswordPool::stop() {
-  stopping_ = true;
-  jobs_.close();
+  {
+    const std::scoped_lock lock(mutex_);
+    stopping_ = true;
+  }
+  has_job_.notify_all();
   for (auto& thread : threads_) {
     if (thread.joinable()) {
       thread.join();
@@ -108,27 +113,32 @@ void PasswordPool::stop() {
   }
 }
 
-void PasswordPool::hash(std::string password, node::Deadline deadline, Hashed done) {
-  submit(Job{{}, std::move(password), deadline, std::move(done), {}});
+void PasswordPool::hash(std::string password, Asker asker, node::Deadline deadline, Hashed done) {
+  submit(Job{{}, std::move(password), std::move(asker), deadline, std::move(done), {}});
 }
 
-void PasswordPool::verify(std::string hash, std::string password, node::Deadline deadline, Verified done) {
-  submit(Job{std::move(hash), std::move(password), deadline, {}, std::move(done)});
+void PasswordPool::verify(std::string hash, std::string password, Asker asker, node::Deadline deadline,
+                          Verified done) {
+  submit(Job{std::move(hash), std::move(password), std::move(asker), deadline, {}, std::move(done)});
 }
 
 void PasswordPool::submit(Job job) {
-  if (jobs_.try_push(std::move(job))) {
-    return;
+  if (const std::scoped_lock lock(mutex_); !stopping_) {
+    jobs_.push_back(std::move(job));
+    if (jobs_.size() <= max_waiting_) {
+      has_job_.notify_one();
+      return;
+    }
+    job = take(Suspect::most);
   }
   base::Error error = stopped();
   if (!stopping_) {
     error = base::refused(base::Code::resource_exhausted, "TOO_MANY_PASSWORDS",
                           "Too many people are logging in at this node; try again.");
     const auto wait_ms =
-        last_job_ms_ * static_cast<std::int64_t>(jobs_.size()) / static_cast<std::int64_t>(threads_.size());
+        last_job_ms_ * static_cast<std::int64_t>(max_waiting_) / static_cast<std::int64_t>(threads_.size());
     error.retry_after_ms = static_cast<std::uint32_t>(std::clamp<std::int64_t>(wait_ms / 2, 50, 10'000));
   }
-  // NOLINTNEXTLINE(bugprone-use-after-move): a full queue leaves it untouched
   if (job.hashed) {
     job.hashed(std::unexpected(std::move(error)));
   } else {
@@ -136,12 +146,33 @@ void PasswordPool::submit(Job job) {
   }
 }
 
+PasswordPool::Job PasswordPool::take(Suspect which) {
+  std::map<std::string_view, std::size_t> waiting;
+  for (const Job& job : jobs_) {
+    ++waiting[job.asker.network];
+  }
+  const auto rank = [&waiting](const Job& job) { return job.asker.suspicion + waiting[job.asker.network]; };
+  auto newest_first = std::views::reverse(jobs_);
+  // Of networks alike, the one that came last: nobody waits behind a wave of guessers who have not erred yet.
+  const auto chosen =
+      which == Suspect::least
+          ? std::ranges::find(jobs_, std::ranges::min_element(newest_first, {}, rank)->asker, &Job::asker)
+          : std::prev(std::ranges::max_element(newest_first, {}, rank).base());
+  Job job = std::move(*chosen);
+  jobs_.erase(chosen);
+  return job;
+}
+
+std::optional<PasswordPool::Job> PasswordPool::next() {
+  std::unique_lock lock(mutex_);
+  has_job_.wait(lock, [this] { return stopping_ || !jobs_.empty(); });
+  return jobs_.empty() ? std::nullopt : std::optional(take(Suspect::least));
+}
+
 void PasswordPool::run() {
-  // One at a time: what a thread has taken is no longer in the queue's bound.
-  for (auto jobs = jobs_.pop_some(1); !jobs.empty(); jobs = jobs_.pop_some(1)) {
-    auto& job = jobs.front();
-    work(job);
-    sodium_memzero(job.password.data(), job.password.size());
+  while (auto job = next()) {
+    work(*job);
+    sodium_memzero(job->password.data(), job->password.size());
   }
 }
 

@@ -22,7 +22,9 @@ void PeerCalls::on_call(node::ApiCall call, node::Deadline deadline, node::ApiCa
              {.authorization = std::move(call.authorization),
               .deadline = deadline,
               .is_forwarded = true,
-              .is_admin = info(*method).is_order},  // its node took it from nobody else
+              .is_operator = info(*method).is_order || call.is_operator,  // its node has seen to that
+              .address = std::move(call.address),
+              .user_agent = std::move(call.user_agent)},
              std::move(done));
 }
 

@@ -14,6 +14,7 @@
 #include "service/authorize.h"
 #include "service/convert.h"
 #include "service/fields.h"
+#include "service/formats.h"
 #include "service/handlers.h"
 
 namespace parley::service {
@@ -121,21 +122,13 @@ base::Result<chat::SendMessage> read_message(v1::SendMessageRequest& request, co
   if (request.request_id().empty()) {
     request.set_request_id(base::to_string(new_request_id(node)));
   }
-  auto recipient = chat::check_name(request.recipient(), field + "recipient");
-  const auto body = chat::check_body(request.body(), field + "body");
+  auto message = check_send(request, {});
   const auto request_id = chat::check_request_id(request.request_id(), field + "request_id");
-  const auto recipient_id = service::check_id(field + "recipient_id", request.recipient_id());
-  if (!recipient || !body || !request_id || !recipient_id) {
-    return std::unexpected(!recipient    ? recipient.error()
-                           : !body       ? body.error()
-                           : !request_id ? request_id.error()
-                                         : recipient_id.error());
+  if (!message || !request_id) {
+    return message ? std::unexpected(request_id.error()) : check_send(request, field);
   }
-  return chat::SendMessage{.request = {.id = *request_id},
-                           .authority = {},
-                           .recipient = *std::move(recipient),
-                           .recipient_id = chat::AccountId(request.recipient_id()),
-                           .body = request.body()};
+  message->request.id = *request_id;
+  return message;
 }
 
 base::Result<void> check_count(int count) {
@@ -169,11 +162,14 @@ void send_messages(const SendManyCall& call) {
     call->fail(base::request_too_large(size_bytes));
     return;
   }
+  const bool are_plain = std::ranges::all_of(messages, &chat::SendMessage::is_plain);
   const auto sending = std::make_shared<Sending>(call, std::move(messages));
-  find_writer(call,
-              {.known = [sending](const chat::Authority& author) { send_all(sending, author); },
-               .ended = [sending](const chat::SessionHash& session,
-                                  chat::Reader& reader) { answer_from_memory(sending, session, reader); }});
+  with_format(call, are_plain ? chat::StateFormat::first : chat::StateFormat::rooms, [call, sending] {
+    find_writer(call,
+                {.known = [sending](const chat::Authority& author) { send_all(sending, author); },
+                 .ended = [sending](const chat::SessionHash& session,
+                                    chat::Reader& reader) { answer_from_memory(sending, session, reader); }});
+  });
 }
 
 }  // namespace parley::service

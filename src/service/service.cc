@@ -31,7 +31,7 @@ void run_unary(const StatePtr& state, const MethodInfo& method, std::string_view
   } else if (call->deadline() <= std::chrono::steady_clock::now()) {
     call->fail(base::refused(base::Code::deadline_exceeded, "DEADLINE_EXCEEDED",
                              "The request arrived after its deadline."));
-  } else if (method.is_order && !call->is_admin()) {
+  } else if (method.is_order && !call->is_operator()) {
     call->fail(admin_only(method.name));
   } else {
     Handler(call);
@@ -71,11 +71,14 @@ struct StreamTypes<void (*)(const std::shared_ptr<Stream>&, const Rq&)> {
 constexpr std::string_view kAccounts = "parley.v1.AccountService";
 constexpr std::string_view kMessages = "parley.v1.MessageService";
 constexpr std::string_view kCluster = "parley.v1.ClusterService";
+constexpr std::string_view kAdmins = "parley.v1.AdminService";
+constexpr std::string_view kRooms = "parley.v1.RoomService";
 
 template <auto Handler>
 constexpr Entry unary(std::string_view service, std::string_view name, bool is_write) {
   using Types = UnaryTypes<decltype(Handler)>;
-  return {{service, name, MethodKind::unary, is_write, service == kCluster},
+  return {{service, name, MethodKind::unary, is_write, service == kCluster, false,
+           service == kAccounts || service == kAdmins},
           &run_unary<typename Types::Request, typename Types::Response, Handler>,
           nullptr};
 }
@@ -107,6 +110,14 @@ constexpr std::array kEntries = {
     unary<&delete_account>(kAccounts, "DeleteAccount", kWrites),
     unary<&get_account>(kAccounts, "GetAccount", kReads),
     unary<&list_accounts>(kAccounts, "ListAccounts", kReads),
+    unary<&get_registration>(kAccounts, "GetRegistration", kReads),
+    unary<&get_link>(kAccounts, "GetLink", kReads),
+    unary<&reset_password>(kAccounts, "ResetPassword", kWrites),
+    unary<&list_sessions>(kAccounts, "ListSessions", kReads),
+    unary<&end_sessions>(kAccounts, "EndSessions", kWrites),
+    unary<&set_profile>(kAccounts, "SetProfile", kWrites),
+    unary<&get_profiles>(kAccounts, "GetProfiles", kReads),
+    unary<&find_people>(kAccounts, "FindPeople", kReads),
     unary<&send_message>(kMessages, "SendMessage", kWrites),
     unary<&send_messages>(kMessages, "SendMessages", kWrites),
     unary<&list_messages>(kMessages, "ListMessages", kReads),
@@ -115,6 +126,12 @@ constexpr std::array kEntries = {
     unary<&delete_messages>(kMessages, "DeleteMessages", kWrites),
     unary<&get_unread_counts>(kMessages, "GetUnreadCounts", kReads),
     stream<&watch>(kMessages, "Watch"),
+    unary<&get_message>(kMessages, "GetMessage", kReads),
+    unary<&edit_message>(kMessages, "EditMessage", kWrites),
+    unary<&retract_message>(kMessages, "RetractMessage", kWrites),
+    unary<&react>(kMessages, "React", kWrites),
+    unary<&pin_message>(kMessages, "PinMessage", kWrites),
+    unary<&search_messages>(kMessages, "SearchMessages", kReads),
     unary<&get_status>(kCluster, "GetStatus", kReads),
     stream<&watch_status>(kCluster, "WatchStatus"),
     order<&add_node>("AddNode"),
@@ -123,6 +140,24 @@ constexpr std::array kEntries = {
     order<&transfer_leadership>("TransferLeadership"),
     stream<&backup>(kCluster, "Backup"),
     order<&verify_nodes>("VerifyNodes"),
+    unary<&set_registration>(kAdmins, "SetRegistration", kWrites),
+    unary<&create_invitation>(kAdmins, "CreateInvitation", kWrites),
+    unary<&create_reset_link>(kAdmins, "CreateResetLink", kWrites),
+    unary<&list_links>(kAdmins, "ListLinks", kReads),
+    unary<&revoke_link>(kAdmins, "RevokeLink", kWrites),
+    unary<&list_people>(kAdmins, "ListPeople", kReads),
+    unary<&set_standing>(kAdmins, "SetStanding", kWrites),
+    unary<&list_audit_log>(kAdmins, "ListAuditLog", kReads),
+    unary<&create_room>(kRooms, "CreateRoom", kWrites),
+    unary<&update_room>(kRooms, "UpdateRoom", kWrites),
+    unary<&get_room>(kRooms, "GetRoom", kReads),
+    unary<&list_rooms>(kRooms, "ListRooms", kReads),
+    unary<&join_room>(kRooms, "JoinRoom", kWrites),
+    unary<&leave_room>(kRooms, "LeaveRoom", kWrites),
+    unary<&change_members>(kRooms, "ChangeMembers", kWrites),
+    unary<&list_members>(kRooms, "ListMembers", kReads),
+    unary<&mark_room_read>(kRooms, "MarkRoomRead", kWrites),
+    unary<&mute_room>(kRooms, "MuteRoom", kWrites),
 };
 
 constexpr auto kInfos = [] {

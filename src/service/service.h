@@ -36,8 +36,10 @@ struct CallContext {
   // counted there.
   bool is_forwarded = false;
   // It came over the admin socket, here or at the node that has brought it: who may open that needs no token
-  // for what concerns the cluster.
-  bool is_admin = false;
+  // for what concerns the cluster, or what admins do.
+  bool is_operator = false;
+  std::string address;  // the client's; these two only for writes that are MethodInfo::is_of_access
+  std::string user_agent;
 };
 
 // Called once, on any thread: the encoded response, or why there is none. Whoever writes the response keeps

@@ -27,6 +27,11 @@ struct Service::State {
   void knows(const chat::SessionHash& session, const chat::SessionInfo& info) {
     sessions.add(session, info.account);
     use->used(session, info);
+    has_seen(info.format);
+  }
+  void has_seen(chat::StateFormat seen) {
+    for (auto known = format.load(); known < seen && !format.compare_exchange_weak(known, seen);) {
+    }
   }
 
   node::ChatNode& node;
@@ -41,6 +46,7 @@ struct Service::State {
   std::atomic<std::size_t> request_bytes_in_flight{0};
   const std::shared_ptr<AnswerBudget> answers =
       std::make_shared<AnswerBudget>(options.max_answer_bytes_in_flight);
+  std::atomic<chat::StateFormat> format = chat::StateFormat::first;  // the newest of any snapshot
   std::atomic<bool> stopping{false};
 
   std::mutex streams_mutex;

@@ -21,7 +21,7 @@ class Stream {
 
   [[nodiscard]] Service::State& service() const { return *state_; }
   [[nodiscard]] const std::string& authorization() const { return context_.authorization; }
-  [[nodiscard]] bool is_admin() const { return context_.is_admin; }
+  [[nodiscard]] bool is_operator() const { return context_.is_operator; }
   [[nodiscard]] node::Deadline deadline() const;  // of what happens before the first response
 
   // False: the stream is over; nothing is sent any more. One that does not take a message is finished with

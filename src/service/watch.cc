@@ -11,14 +11,24 @@
 namespace parley::service {
 namespace {
 
+// What programs that were written before rooms expect.
+bool is_of_first_kinds(const chat::Event& event) {
+  return (std::holds_alternative<chat::MessageSent>(event.what) && !event.room) ||
+         std::holds_alternative<chat::MessagesRead>(event.what) ||
+         std::holds_alternative<chat::MessagesDeleted>(event.what) ||
+         std::holds_alternative<chat::AccountGone>(event.what);
+}
+
 // The stream holds the subscription, which holds this: only a weak way back.
 class WatchFeed : public node::WatchSink {
  public:
-  WatchFeed(std::weak_ptr<Stream> stream, chat::AccountId account, const chat::SessionHash& session)
-      : stream_(std::move(stream)), account_(account), session_(session) {}
+  WatchFeed(std::weak_ptr<Stream> stream, chat::AccountId account, const chat::SessionHash& session,
+            bool wants_all)
+      : stream_(std::move(stream)), account_(account), session_(session), wants_all_(wants_all) {}
 
   [[nodiscard]] bool on_event(const chat::SharedEvent& event) override {
-    if (std::holds_alternative<chat::SessionsEnded>(event->what)) {
+    if (std::holds_alternative<chat::SessionsEnded>(event->what) ||
+        !(wants_all_ || is_of_first_kinds(*event))) {
       return true;
     }
     v1::WatchResponse response;
@@ -58,6 +68,7 @@ class WatchFeed : public node::WatchSink {
   std::weak_ptr<Stream> stream_;
   const chat::AccountId account_;
   const chat::SessionHash session_;
+  const bool wants_all_;
 };
 
 }  // namespace
@@ -79,11 +90,11 @@ void watch(const std::shared_ptr<Stream>& stream, const v1::WatchRequest& reques
   // From what this node has applied: a watch serves a node that is cut off from its quorum, too.
   with_session(
       stream->service(), *session, stream->deadline(), true,
-      [stream, start = std::move(start)](chat::Reader&, const chat::SessionInfo& caller,
-                                         const node::AsOf&) mutable {
+      [stream, wants_all = request.all_events(), start = std::move(start)](
+          chat::Reader&, const chat::SessionInfo& caller, const node::AsOf&) mutable {
         start.account = caller.account;
         stream->keep(stream->service().node.watch(
-            start, std::make_shared<WatchFeed>(stream, caller.account, start.session)));
+            start, std::make_shared<WatchFeed>(stream, caller.account, start.session, wants_all)));
       },
       [stream](const base::Error& error) { stream->finish(error); });
 }

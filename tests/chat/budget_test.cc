@@ -11,6 +11,7 @@
 #include <string>
 #include <vector>
 
+#include "chat/search_index.h"
 #include "tests/chat/chat_world.h"
 #include "tests/chat/statement_listener.h"
 
@@ -95,6 +96,26 @@ TEST(Budget, ASendWritesThreeBTrees) {
   };
   EXPECT_EQ(writes_of_send(bob, ada), 3) << "message, its index, result";
   EXPECT_EQ(writes_of_send(ada, ada), 3 + 2) << "the first: conversation and member, too";
+}
+
+TEST(Budget, ASendToARoomRunsTheStatementsOfADirectOne) {
+  StatementListener listener;
+  World world;
+  const User ada = world.create("ada");
+  const RoomId room(world.act<CreateRoom>(ada, FoldedName{"a", "a"}).position.value());
+  for (int i = 0; i < 50; ++i) {
+    world.act<JoinOrLeave>(world.create("x" + std::to_string(i)), room, true);
+  }
+  const auto statements_of = [&](const auto& send) {
+    for (int again = 0; again < 2; ++again) {
+      listener.start();
+      EXPECT_EQ(send().verdict, Verdict::done);
+      EXPECT_TRUE(world.machine().commit());
+    }
+    return listener.statements;
+  };
+  EXPECT_EQ(statements_of([&] { return world.say(ada, room, "hello"); }),
+            statements_of([&] { return world.try_send(ada, "x1"); }));
 }
 
 TEST(Budget, SendsAreDecidedFromMemoryAndWrittenTogether) {
@@ -208,13 +229,15 @@ void add_statements(const std::string& text, std::set<std::string>& statements) 
   }
 }
 
-// Of all of src but the making of the tables, and the simulator, which compares whole states.
+// Of all of src but the making of the tables, the search index, which is no state, and the simulator, which
+// compares whole states.
 std::set<std::string> statements_in_the_source() {
   std::set<std::string> statements;
   for (const auto& file : std::filesystem::recursive_directory_iterator(PARLEY_SOURCES)) {
     const std::string extension = file.path().extension();
-    const bool is_of_the_node =
-        file.path().filename() != "schema.cc" && !file.path().string().starts_with(PARLEY_SOURCES "/sim/");
+    const bool is_of_the_node = file.path().filename() != "schema.cc" &&
+                                file.path().filename() != "search_index.cc" &&
+                                !file.path().string().starts_with(PARLEY_SOURCES "/sim/");
     if ((extension == ".cc" || extension == ".h") && is_of_the_node) {
       std::ifstream in(file.path());
       add_statements({std::istreambuf_iterator<char>(in), {}}, statements);
@@ -223,12 +246,50 @@ std::set<std::string> statements_in_the_source() {
   return statements;
 }
 
+void live_through_access(World& world, const User& admin, const User& other) {
+  const Origin from;
+  const LinkHash link = hash_of_code("a");
+  EXPECT_TRUE(world.read().standing(admin.id));
+  world.act<SetRegistration>(admin, from, Registration::by_invitation);
+  world.act<SetStanding>(admin, from, Whom{other.name}, Standing::admin);
+  world.act<MakeLink>(admin, from, link, std::nullopt, 2U);
+  for (const char* name : {"guest1", "guest2"}) {
+    world.apply(CreateAccount{world.key(), name, "hash", world.new_session(), from, link});
+  }
+  world.act<WrongPassword>(admin, from, NameKey(1));
+  world.act<MakeLink>(admin, from, link, Whom{"guest1"});
+  world.apply(ResetPassword{world.key(), from, link, "hash"});
+  Reader& reader = world.read();
+  EXPECT_TRUE(reader.sessions(admin.id) && reader.audit_log(true, {}));
+}
+
+void live_through_rooms(World& world, const User& owner, const User& other) {
+  SearchIndex index(world.path() + ".search");
+  EXPECT_TRUE(index.follow(world.read()));
+  const RoomId room(world.act<CreateRoom>(owner, FoldedName{"a", "a"}).position.value());
+  world.act<UpdateRoom>(owner, room, FoldedName{"b", "b"});
+  world.act<JoinOrLeave>(other, room, true);
+  const MessageId id = world.say(owner, room, "@all").message.id;
+  for (const MessageChange change : {MessageChange::edit, MessageChange::react, MessageChange::unreact}) {
+    world.act<ChangeMessage>(owner, id, change, "text");
+  }
+  world.act<ChangeMessage>(owner, id, MessageChange::pin);
+  world.act<ChangeMessage>(owner, id, MessageChange::retract);
+  world.act<SetSeat>(owner, room, id);
+  world.act<SetProfile>(other, FoldedName{"c", "c"});
+  Reader& reader = world.read();
+  EXPECT_TRUE(reader.rooms(other.id, false, {}) && reader.members(other.id, room, {}) &&
+              reader.people("c", {}) && index.follow(reader));
+}
+
 // Everything that people, nodes and time do to a state, and every query; small limits, so that each is met.
 Asker live_through_everything(World& world) {
   const User ada = world.create("ada");
   User bob = world.create("bob");
   const User eve = world.create("eve");
   const User zoe = world.create("zoe");
+  live_through_access(world, ada, eve);
+  live_through_rooms(world, ada, eve);
   for (int i = 0; i < 20; ++i) {
     const MessageId id = world.send(ada, bob);
     (void)world.mark(bob, {id});
@@ -278,6 +339,17 @@ const std::map<std::string, const char*> kFromTheBeginning = {
     {"SELECT request_id FROM result ORDER BY request_id DESC LIMIT 1", "the highest"},
     {"SELECT id, incarnation, peer_address, client_address, http_address FROM node ORDER BY id",
      "a row for each node"},
+    {"SELECT id FROM account WHERE alive = 1 ORDER BY id LIMIT 1", "the oldest"},
+    {"SELECT expires_ms FROM guess ORDER BY position", "the oldest"},
+    {"DELETE FROM guess WHERE expires_ms <= ? AND position IN (SELECT position FROM guess ORDER BY position "
+     "LIMIT ?)",
+     "as many as one sweep may forget"},
+    {"SELECT sum(sender != ?) FROM (SELECT sender FROM message WHERE conversation = ? AND lane = ? AND id > "
+     "? ORDER BY id DESC LIMIT ?)",
+     "what it has found"},
+    {"SELECT sum(sender != ?1) FROM (SELECT sender FROM mention WHERE room = ?2 AND account IN (0, ?1) AND "
+     "message > ?3 LIMIT ?4)",
+     "the same"},
 };
 constexpr const char* kSortsTheRowsOfOneRequest = "ORDER BY owner = ?2 DESC, owner LIMIT 1";
 
@@ -289,7 +361,7 @@ TEST(Budget, EveryStatementIsRunAndFindsItsRowsByAnIndex) {
   std::erase_if(written, is_behind);
   ASSERT_GE(written.size(), 40U) << "the source was not found in " PARLEY_SOURCES;
   StatementListener listener;
-  World world({.max_results = 20, .max_events = 5});
+  World world({.max_results = 20, .max_events = 15, .max_audit_entries = 2});
   listener.start();
   const Asker asker = live_through_everything(world);
   Reader& reader = world.read();
@@ -305,10 +377,17 @@ TEST(Budget, EveryStatementIsRunAndFindsItsRowsByAnIndex) {
     }
   }
   std::erase_if(run, is_behind);
+  std::erase_if(run, [](const std::string& sql) {
+    return sql.contains("said") || sql.contains(" progress") || sql.contains("sqlite_master") ||
+           sql.ends_with(';');  // the index, and the making of tables
+  });
   EXPECT_THAT(run, ::testing::ContainerEq(written));
   Explained explained(world.path());
   for (const std::string& sql : written) {
     const std::string plan = explained.plan(sql);
+    if (sql.contains(" link ")) {
+      continue;  // 200 rows at most
+    }
     EXPECT_EQ(plan.contains("SCAN"), kFromTheBeginning.contains(sql)) << sql << "\n" << plan;
     EXPECT_EQ(plan.contains("TEMP B-TREE"), sql.ends_with(kSortsTheRowsOfOneRequest)) << sql << "\n" << plan;
   }

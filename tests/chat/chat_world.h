@@ -77,6 +77,15 @@ class World {
   CommandResult apply_again(std::size_t entry);
   StateResult<Applied> try_apply(const Command& command);
 
+  // A command of this user's, from its fields behind request and authority.
+  template <class Kind>
+  CommandResult act(const User& user, auto... fields) {
+    return apply(Kind{key(), user.authority(), std::move(fields)...});
+  }
+  CommandResult say(const User& user, RoomId room, const std::string& body, MessageId reply_to = {}) {
+    return act<SendMessage>(user, "", AccountId(), body, room, reply_to);
+  }
+
   // Shorthands; each demands success.
   User create(const std::string& name);
   MessageId send(const User& from, const User& to, const std::string& body = "hello");

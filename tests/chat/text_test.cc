@@ -4,6 +4,7 @@
 
 #include <random>
 
+#include "base/crc32c.h"
 #include "base/limits.h"
 #include "chat/command.h"
 #include "chat/errors.h"
@@ -169,6 +170,7 @@ SessionHash some_session() {
 std::vector<Command> one_of_each() {
   const RequestKey key = some_key();
   const Authority who{.account = AccountId(5), .session = some_session()};
+  const Origin from{"2001:db8::1", "2001:db8::", "curl"};
   return {
       CreateAccount{.request = key, .name = "ada", .password_hash = "h", .session = some_session()},
       LogIn{
@@ -193,6 +195,21 @@ std::vector<Command> one_of_each() {
                    .http_address = "c"},
       RenewSession{.authority = who},
       CompareStates{},
+      WrongPassword{key, {}, from, NameKey(7), AccountId(5)},
+      ResetPassword{key, from, hash_of_code("a"), "n"},
+      EndSessions{key, who, from, Whom{"bob", AccountId(9)}, SessionId(0)},
+      SetRegistration{key, {}, from, Registration::closed},
+      MakeLink{key, who, from, hash_of_code("b"), Whom{"bob"}, 2, 3},
+      RevokeLink{key, who, from, LinkId(8)},
+      SetStanding{key, who, from, {"bob", AccountId(9)}, Standing::disabled},
+      CreateRoom{key, who, {"Küche", "küche"}, "topic", true, false},
+      UpdateRoom{key, who, RoomId(4), {}, "", false, true},
+      JoinOrLeave{key, who, RoomId(4), true},
+      ChangeMembers{key, who, RoomId(4), MemberChange::remove, {AccountId(9), AccountId(2)}},
+      SetSeat{key, who, RoomId(4), MessageId(), true},
+      ChangeMessage{key, who, MessageId(3), MessageChange::react, "👍"},
+      SetProfile{key, who, FoldedName{}, "about"},
+      SendMessage{key, who, {}, {}, "body", RoomId(4), MessageId(3)},
   };
 }
 
@@ -202,6 +219,15 @@ TEST(Codec, ThereAndBack) {
     ASSERT_TRUE(decoded.has_value()) << decoded.error();
     EXPECT_EQ(*decoded, command) << command.index();
   }
+}
+
+// A field that changed its place would come back all the same, and old logs would mean something else.
+TEST(Codec, BytesAndDigestsStayForEver) {
+  std::string all;
+  for (const Command& command : one_of_each()) {
+    all += encode(command) + std::to_string(content_digest(command));
+  }
+  EXPECT_EQ(base::crc32c(all), 1418005679U);
 }
 
 TEST(Codec, WhatIsNotUnderstoodIsNotGuessed) {

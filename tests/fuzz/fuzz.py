@@ -14,6 +14,15 @@ SEND = b"/parley.v1.MessageService/SendMessage"
 JSON = b'{"recipient":"ann","body":"\\u00e4","recipientId":"1"}'
 
 
+def over_http2(content_type: bytes, body: bytes) -> bytes:
+    def frame(kind: int, flags: int, stream: int, content: bytes) -> bytes:
+        return len(content).to_bytes(3) + bytes([kind, flags]) + stream.to_bytes(4) + content
+    fields = {b":method": b"POST", b":scheme": b"http", b":path": SEND, b":authority": b"a", b"content-type": content_type, b"grpc-timeout": b"5S"}
+    head = b"".join(bytes([0, len(name)]) + name + bytes([len(value)]) + value for name, value in fields.items())
+    preface = b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n" + frame(4, 0, 0, b"")
+    return preface + frame(1, 4, 1, head) + frame(0, 1, 1, body) + frame(1, 4, 3, head) + frame(3, 0, 3, bytes(4))
+
+
 def first_inputs() -> dict[str, list[bytes]]:
     backup = (ROOT / "tests/released/format-1.backup").read_bytes()
     with tarfile.open(ROOT / "tests/released/c8a657c.tar.xz") as released:
@@ -21,17 +30,21 @@ def first_inputs() -> dict[str, list[bytes]]:
         assert segment
         log = segment.read(4_096)
     head = b"POST " + SEND + b" HTTP/1.1\r\nHost: a.example:80\r\nOrigin: https://[::1]:1\r\nContent-Type: application/json\r\n"
+    head += b"X-Forwarded-For: 192.0.2.1:5, [::2]\r\nUser-Agent: a/1 (linux)\r\n"
     return {
         "http": [head + b"Connect-Timeout-Ms: 5\r\nContent-Length: 2\r\n\r\n{}", head + b"Transfer-Encoding: chunked\r\n\r\n2\r\n{}\r\n0\r\n\r\n"],
         "connect": [SEND + b"\napplication/json\n" + JSON, SEND + b's\napplication/json\n{"messages":[' + JSON + b"]}",
                     SEND + b"\napplication/grpc\n\0\0\0\0\3\n\1a", b"/parley.v1.MessageService/Watch\napplication/connect+json\n\0\0\0\0\2{}"],
         "peer_frame": [b"\n\x0f\n\x0d\x12\x0b\x08\x02\x1112345678", b"\n\x1e\x12\x1c\n\x0b\x08\x01\x1112345678\x12\x0b\x08\x02\x1112345678\x18\x01"],
+        "http2": [over_http2(b"application/json", JSON), over_http2(b"application/grpc", b"\0\0\0\0\3\n\1a")],
+        "peer_wire": [b"PARLEY NODE 1\r\n\0\0\0\0\2\2\0\0\0\0\n\0\2\0\0\0\1no"],
         "log": [log],
         "command": [log[at:at + 2 + log[at + 1]] for at in range(len(log) - 1) if log[at] & 7 == 2],
         "snapshot": [subprocess.run(["zstd", "-d"], input=backup, capture_output=True, check=True).stdout],
         "backup": [backup],
         "config": [b"insecure = true\n" + line for line in re.findall(rb"^#(\w.*)", (ROOT / "packaging/parleyd.toml").read_bytes(), re.MULTILINE)],
         "page_token": [b"A" * 32],
+        "text": ['@ann `a` from: b in:"Küche 会" before:2026-12-24 wor*'.encode(), "👍".encode()],
         "glob": [b"a*[!b-d]?\nannex"]}
 
 

@@ -2,23 +2,34 @@
 // what is encoded again has to be decoded again.
 #include <google/protobuf/stubs/logging.h>
 
+#include <sys/socket.h>
 #include <algorithm>
+#include <array>
 #include <cstdlib>
 #include <fstream>
 #include <map>
 #include <tuple>
 
 #include "backup/format.h"
+#include "base/descriptor.h"
 #include "base/ensure.h"
 #include "chat/command.h"
+#include "chat/folding.h"
 #include "chat/glob.h"
+#include "chat/names.h"
 #include "chat/page_token.h"
+#include "chat/search_query.h"
 #include "chat/state_inspection.h"
+#include "chat/validate.h"
+#include "gateway/client_address.h"
 #include "gateway/dialect.h"
+#include "gateway/frame_wire.h"
+#include "gateway/http2_connection.h"
 #include "gateway/origins.h"
 #include "gateway/request_reader.h"
 #include "node/peer_codec.h"
 #include "parleyd/options.h"
+#include "service/origin.h"
 #include "wal/record.h"
 
 namespace parley {
@@ -59,6 +70,9 @@ void http(std::string_view bytes) {
   }
   if (const auto request = reader.take()) {
     std::ignore = gateway::Origins({}).judge(*request);
+    const std::array proxies = {*base::IpNetwork::parse("::/0")};
+    std::ignore =
+        service::origin_of(gateway::client_address("::1", *request, proxies), request->header("user-agent"));
     read_call(*request);
   }
 }
@@ -70,6 +84,66 @@ void connect(std::string_view bytes) {
              .headers = {{"content-type", first_line(bytes)}},
              .body = std::string(bytes),
              .version = gateway::HttpVersion::http_2});
+}
+
+// What a connection has around it. Requests are sent back.
+class Echo final : public gateway::RequestHandler, public gateway::PeerWire::Owner {
+ public:
+  // The first half of the bytes has come already, the rest comes over the socket.
+  void hear(std::string_view bytes, const auto& make_connection) {
+    std::array<int, 2> ends{};
+    base::ensure(::socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK, 0, ends.data()) == 0,
+                 "a pair of sockets");
+    const base::Descriptor far(ends[1]);
+    const std::string_view rest = bytes.substr(bytes.size() / 2);
+    std::ignore = ::write(ends[1], rest.data(), rest.size());
+    const auto connection = make_connection(std::make_unique<gateway::Socket>(loop, ends[0]));
+    loop.start();
+    loop.run([&] { connection->start(bytes.substr(0, bytes.size() / 2)); });
+    loop.run([] {});
+    loop.run([&] { loop.at_end_of_turn([&] { connection->close(); }); });
+    loop.stop();
+  }
+
+  void handle(const std::shared_ptr<gateway::Exchange>& exchange, gateway::Request request) override {
+    read_call(request);
+    exchange->respond({.body = std::move(request.body)});
+  }
+  std::shared_ptr<gateway::Listener> listen(const std::shared_ptr<gateway::Exchange>&,
+                                            const gateway::Request&) override {
+    return nullptr;
+  }
+  gateway::Response refusal(const gateway::Request& head, unsigned status,
+                            const base::Error& error) override {
+    return gateway::refusal_of(head, status, error);
+  }
+  void on_frame(std::string_view frame) override { std::ignore = node::decode_frame(frame); }
+  void on_room() override {}
+  void on_end(const gateway::WireEnd&) override {}
+
+  std::array<char, 4'096> scratch{};
+  gateway::ConnectionHome home{.loop = loop,
+                               .handler = *this,
+                               .scratch = scratch,
+                               .gone = [](std::uint64_t) {},
+                               .answers = std::make_shared<service::AnswerBudget>(1'000'000)};
+  gateway::Loop loop;  // what waits in it goes before its home
+};
+
+void http2(std::string_view bytes) {
+  Echo echo;
+  echo.hear(bytes, [&echo](auto socket) {
+    return std::make_shared<gateway::Http2Connection>(echo.home,
+                                                      gateway::Accepted{.socket = std::move(socket)});
+  });
+}
+
+void peer_wire(std::string_view bytes) {
+  Echo echo;
+  echo.hear(bytes, [&echo](auto socket) {
+    return std::make_shared<gateway::FrameWire>(echo.loop, std::move(socket), echo.scratch,
+                                                gateway::WirePace(), echo);
+  });
 }
 
 void peer_frame(std::string_view bytes) {
@@ -131,13 +205,30 @@ void glob(std::string_view bytes) {
   }
 }
 
+// What people type: searches, names, mentions.
+void text(std::string_view bytes) {
+  if (!chat::is_utf8(bytes)) {
+    return;
+  }
+  std::ignore = chat::parse_search(bytes, INT32_MIN);
+  std::ignore = chat::check_emoji(bytes);
+  std::ignore = chat::mentions_in(bytes);
+  base::ensure(!chat::words_of(bytes).contains('"'), "words stay inside their quotes");
+  for (const auto& name : {chat::check_room_name(bytes), chat::check_display_name(bytes)}) {
+    base::ensure(
+        !name || chat::well_formed(chat::SetProfile{{.id = {{1}}}, {chat::AccountId(1), {{1}}}, *name}),
+        "the log takes every name");
+  }
+}
+
 auto chosen_parser() {
   google::protobuf::SetLogHandler(nullptr);
   const std::map<std::string_view, void (*)(std::string_view)> parsers = {
       {"http", http},          {"connect", connect}, {"peer_frame", peer_frame},
       {"log", log_record},     {"command", command}, {"snapshot", snapshot},
       {"backup", backup_file}, {"config", config},   {"page_token", page_token},
-      {"glob", glob}};
+      {"glob", glob},          {"text", text},       {"http2", http2},
+      {"peer_wire", peer_wire}};
   const char* const name = std::getenv("PARLEY_PARSER");
   base::ensure(name != nullptr && parsers.contains(name), "PARLEY_PARSER names a parser");
   return parsers.at(name);

@@ -56,7 +56,7 @@ TEST_F(AdminSocket, WhoMayOpenTheAdminSocketNeedsNoToken) {
   api_.node.answer_orders([](const node::ClusterOrder&) { return node::MembersChanged{base::Position(8)}; });
   v1::RemoveNodeRequest remove;
   remove.set_node_id(3);
-  const auto removed = admin->remove(remove, kPatient);
+  const auto removed = admin->write<v1::RemoveNodeResponse>(remove, kPatient);
   ASSERT_TRUE(std::holds_alternative<client::Done<v1::RemoveNodeResponse>>(removed));
   // Over the network nothing of that is so, whoever asks.
   const User alice = api_.create("alice");

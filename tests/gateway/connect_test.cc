@@ -249,8 +249,8 @@ TEST_F(Connect, EveryUnaryMethodIsReachedByItsName) {
     }
     const std::string path = "/" + std::string(method.service) + "/" + std::string(method.name);
     const auto reply = post_json(path, "{}");
-    EXPECT_GE(reply.status, 400) << path << " without a token";
-    EXPECT_FALSE(info_of(reply).reason().empty()) << path;
+    EXPECT_EQ(reply.status == 200, method.name == "GetRegistration") << path << " without a token";
+    EXPECT_TRUE(reply.status == 200 || !info_of(reply).reason().empty()) << path;
   }
 }
 

@@ -145,8 +145,8 @@ TEST_F(RpcServer, EveryMethodIsReachedByItsName) {
   for (const auto& method : service::methods()) {
     const auto path = "/" + std::string(method.service) + "/" + std::string(method.name);
     const auto status = call_raw(path, "");
-    EXPECT_FALSE(status.ok()) << path << " without a token";
-    EXPECT_FALSE(details(status).reason.empty()) << path;
+    EXPECT_EQ(status.ok(), method.name == "GetRegistration") << path << " without a token";
+    EXPECT_TRUE(status.ok() || !details(status).reason.empty()) << path;
   }
   const auto absent = call_raw("/parley.v1.MessageService/Absent", "");
   EXPECT_EQ(absent.error_code(), grpc::StatusCode::UNIMPLEMENTED);

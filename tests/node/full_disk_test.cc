@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "node/room_watch.h"
+#include "node/space_watch.h"
 #include "tests/node/cluster.h"
 #include "tests/support/wait_until.h"
 
@@ -24,18 +24,18 @@ constexpr std::uint64_t kPlenty_bytes = 900 * kMiB;
 constexpr std::uint64_t kLittle_bytes = 40 * kMiB;
 
 // The state's file does not shrink, and what is free in it is room for new messages.
-TEST(RoomWatchTest, WhatWasDeletedIsRoom) {
+TEST(SpaceWatchTest, WhatWasDeletedIsRoom) {
   StallingDisk disk;
   disk.set_free_bytes(kLittle_bytes);
   std::atomic<std::uint64_t> reusable_bytes = 0;
-  std::atomic<Room> room = Room::plenty;
-  RoomWatch watch(
-      disk, "data", [&] { return reusable_bytes.load(); }, [&](const RoomSeen& seen) { room = seen.room; });
-  EXPECT_TRUE(wait_until([&] { return room == Room::little; }));
+  std::atomic<Space> room = Space::plenty;
+  SpaceWatch watch(
+      disk, "data", [&] { return reusable_bytes.load(); }, [&](const SpaceSeen& seen) { room = seen.room; });
+  EXPECT_TRUE(wait_until([&] { return room == Space::little; }));
   reusable_bytes = 70 * kMiB;
-  EXPECT_TRUE(wait_until([&] { return room == Room::scarce; }));
+  EXPECT_TRUE(wait_until([&] { return room == Space::scarce; }));
   disk.set_free_bytes(kLittle_bytes / 2);
-  EXPECT_TRUE(wait_until([&] { return room == Room::little; })) << "SQLite needs more than its own file";
+  EXPECT_TRUE(wait_until([&] { return room == Space::little; })) << "SQLite needs more than its own file";
   EXPECT_EQ(watch.free_bytes(), kLittle_bytes / 2);
   EXPECT_FALSE(watch.why_not(0) == std::nullopt);
   disk.set_free_bytes(kPlenty_bytes);

@@ -50,9 +50,9 @@ TEST(LogKeeper, OnADiskWithLittleRoomTheLogIsShort) {
     }));
     return asked;
   };
-  keeper.room_is(Room::scarce);
+  keeper.room_is(Space::scarce);
   EXPECT_LE(kept_bytes(), 64U * 1024 * 1024);
-  keeper.room_is(Room::plenty);
+  keeper.room_is(Space::plenty);
   EXPECT_EQ(kept_bytes(), kMany);
 }
 

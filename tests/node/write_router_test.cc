@@ -91,7 +91,7 @@ TEST_F(WriteRouterTest, OnAFullDiskOnlyWhatMakesRoomIsTakenAndOnNoneNothing) {
   deletion.authority = {chat::AccountId(1), {{1}}};
   log_.lead(1, 5);
   status();
-  router_.room_is(Room::little, "The disk of node 1 is full.");
+  router_.room_is(Space::little, "The disk of node 1 is full.");
   const auto refused = submit();
   ASSERT_TRUE(refused->has_value());
   EXPECT_EQ((*refused)->error().code, base::Code::resource_exhausted);
@@ -103,9 +103,9 @@ TEST_F(WriteRouterTest, OnAFullDiskOnlyWhatMakesRoomIsTakenAndOnNoneNothing) {
   EXPECT_EQ(std::get<base::Error>(replied(0).answer).reason, "DISK_FULL");
   EXPECT_FALSE(submit(milliseconds(10'000), deletion)->has_value());
   EXPECT_THAT(log_.entries, SizeIs(1));
-  router_.room_is(Room::none, "The disk of node 1 is full.");
+  router_.room_is(Space::none, "The disk of node 1 is full.");
   EXPECT_TRUE(submit(milliseconds(10'000), deletion)->has_value());
-  router_.room_is(Room::plenty, "");
+  router_.room_is(Space::plenty, "");
   EXPECT_FALSE(submit()->has_value());
   EXPECT_THAT(log_.entries, SizeIs(2));
 }

@@ -1,6 +1,7 @@
 """What the tests of this folder stand on: a folder, the programs, clusters with and without TLS, people who talk."""
 import contextlib
 import http.client
+import json
 import os
 import ssl
 import subprocess
@@ -52,6 +53,21 @@ def write(cluster: Cluster, method: str, token: str = "", node: int = 1, **field
 
 def register(cluster: Cluster, name: str = "ann") -> str:
     return str(write(cluster, "AccountService/CreateAccount", name=name, password=PASSWORD)["token"])
+
+
+class Visitor:
+    """One connection to a node, from an address of loopback."""
+
+    def __init__(self, cluster: Cluster, node: int, address: str, **headers: str) -> None:
+        self.line = http.client.HTTPConnection("127.0.0.1", cluster.http[node], PATIENCE_S, (address, 0))
+        self.headers = {"Content-Type": "application/json"} | {name.replace("_", "-"): value for name, value in headers.items()}
+
+    def log_in(self, name: str, password: str) -> Any:
+        self.line.request("POST", "/parley.v1.AccountService/LogIn", json.dumps({"name": name, "password": password}), self.headers)
+        return json.load(self.line.getresponse())
+
+    def close(self) -> None:
+        self.line.close()
 
 
 def send(cluster: Cluster, token: str, bodies: list[str], recipient: str = "ann", node: int = 1) -> None:
@@ -143,3 +159,19 @@ class Ground(unittest.TestCase):
         folder = Path(tempfile.mkdtemp(dir=self.folder))
         self.command("cpack", "--config", BUILD / "CPackConfig.cmake", "-B", folder, *options)
         return next(folder.glob("parley_*.deb"))
+
+
+class Team(Ground):
+    """Three nodes, not started, and people with a profile each."""
+
+    def setUp(self) -> None:
+        super().setUp()
+        self.nodes = self.cluster(3)
+
+    def by(self, who: str, *words: object, code: int = 0, password: str = PASSWORD) -> str:
+        servers = ",".join(f"127.0.0.1:{port}" for port in self.nodes.client.values())
+        return self.command(BUILD / "parley", "--password-stdin", "--servers", servers, "--timeout", 60, "--profile", who, *words,
+                            code=code, stdin=password + "\n")
+
+    def rows(self, who: str, *words: object) -> list[Any]:
+        return [json.loads(line) for line in self.by(who, "--json", *words).splitlines()]

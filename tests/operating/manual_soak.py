@@ -58,8 +58,9 @@ class Manual(Ground):
         self.laptop = self.boot(LAPTOP)
         shutil.copytree(self.nodes[1].root / "etc/parley/tls", self.folder / "tls")
         shutil.copy(self.folder / "tls/authority.crt", self.laptop.root / "root")
+        link, = re.findall(r"^https://chat.example.org/#/invite/\w+", self.step("on any machine, to let only the invited in", self.nodes[2]), re.MULTILINE)
         registering, = re.findall("^parley --servers.*", PAGE, re.MULTILINE)
-        self.laptop.sh(f"apt-get install -y ./parley_*.deb curl; echo {PASSWORD} | {registering} --password-stdin")
+        self.laptop.sh(f"apt-get install -y ./parley_*.deb curl; echo {PASSWORD} | {registering} --password-stdin", LINK=link)
         with talking(lambda body: self.laptop.sh(f"parley --timeout 60 send alice {body}; sleep 0.5")) as said:
             self.upgrade()
             self.nodes.pop(3).close()

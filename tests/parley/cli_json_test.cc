@@ -45,6 +45,22 @@ std::map<std::string, Command> all_commands() {
       {"read", {{"12"}, ""}},
       {"delete", {{"12"}, ""}},
       {"unread", {}},
+      // With their results: tests/operating.
+      {"reset-password", {{"code", "--password-stdin"}, password, false, false}},
+      {"sessions", {{}, "", true, false}},
+      {"admin", {{"links"}, "", true, false}},
+      {"show", {{"1"}, "", true, false}},
+      {"edit", {{"1", "a"}, "", true, false}},
+      {"retract", {{"1"}, "", true, false}},
+      {"react", {{"1"}, "", true, false}},
+      {"pin", {{"1"}, "", true, false}},
+      {"search", {{"a"}, "", true, false}},
+      {"rooms", {{}, "", true, false}},
+      {"join", {{"a"}, "", true, false}},
+      {"leave", {{"a"}, "", true, false}},
+      {"room", {{"create", "a"}, "", true, false}},
+      {"people", {{}, "", true, false}},
+      {"me", {{}, "", true, false}},
       {"watch", {{"--count", "1"}, ""}},
       {"chat", {{"bob"}, "", true, false, false}},
       {"export", {{""}, "", false, false, false}},
@@ -182,7 +198,8 @@ TEST(CliJson, WhatANodeRefusesIsOneObject) {
     const ScriptedPerson ann(script);
     const bool is_log_in = name == "login";
     const auto result = ann.run(in_json(name, command), is_log_in ? "wrong horse\n" : command.input);
-    expect_error_in_json(result, 1, is_log_in ? "UNAUTHENTICATED" : "NOT_FOUND");
+    const char* const code = command.has_result ? "NOT_FOUND" : "UNIMPLEMENTED";  // not in the script
+    expect_error_in_json(result, 1, is_log_in ? "UNAUTHENTICATED" : code);
   }
 }
 

@@ -1,6 +1,6 @@
 # Suites against real processes. Each is a program of its own, so that ctest shows and limits each by itself.
 add_library(parley_process_fixture STATIC
-  account_cases.cc api_under_test.cc cluster.cc connect_api.cc doc_session.cc faulty_proxy.cc members.cc message_cases.cc network.cc node_faults.cc person.cc process.cc raw_api.cc small_disk.cc talk.cc)
+  account_cases.cc api_under_test.cc cluster.cc connect_api.cc doc_session.cc faulty_proxy.cc members.cc message_cases.cc team_case.cc network.cc node_faults.cc person.cc process.cc raw_api.cc small_disk.cc talk.cc)
 target_include_directories(parley_process_fixture PUBLIC ${PROJECT_SOURCE_DIR})
 target_link_libraries(parley_process_fixture PUBLIC
   parley_options parley_client parley_cli_runner parley_http_connection PkgConfig::sodium fmt::fmt GTest::gmock GTest::gtest)

@@ -249,6 +249,7 @@ std::vector<Case> account_cases(const World& world, const std::string& prefix) {
 std::vector<Case> all_cases(const World& world, const std::string& prefix) {
   std::vector<Case> cases = account_cases(world, prefix);
   std::ranges::move(message_cases(world, prefix), std::back_inserter(cases));
+  cases.push_back(team_case(world, prefix));
   return cases;
 }
 

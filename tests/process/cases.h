@@ -23,7 +23,7 @@ struct Case {
 // `prefix` makes the names of accounts unique in a cluster: at most 8 characters.
 [[nodiscard]] std::vector<Case> account_cases(const World& world, const std::string& prefix);
 [[nodiscard]] std::vector<Case> message_cases(const World& world, const std::string& prefix);
-// Both.
+[[nodiscard]] Case team_case(const World& world, const std::string& prefix);
 [[nodiscard]] std::vector<Case> all_cases(const World& world, const std::string& prefix);
 
 }  // namespace parley::testing

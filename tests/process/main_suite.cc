@@ -66,10 +66,11 @@ PARLEY_MAIN_CASE(PagesWhileMessagesComeAndGo)
 PARLEY_MAIN_CASE(UnreadCounts)
 PARLEY_MAIN_CASE(MarkRead)
 PARLEY_MAIN_CASE(Delete)
+PARLEY_MAIN_CASE(Team)
 #undef PARLEY_MAIN_CASE
 
 // No case is forgotten above.
-TEST(MainCases, AreTwelve) { EXPECT_EQ(all_cases(World{}, "x").size(), 12U); }
+TEST(MainCases, AreThirteen) { EXPECT_EQ(all_cases(World{}, "x").size(), 13U); }
 
 std::string name_of(const ::testing::TestParamInfo<MainSuite::ParamType>& way) {
   return std::get<0>(way.param).name +

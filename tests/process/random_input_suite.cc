@@ -53,16 +53,17 @@ constexpr std::array<std::string_view, 6> kMovesWithTheLog = {
     "state.hash_position",    // its position
 };
 
-// Every row of every table, in text; but `result`.
+// Every row of every table, in text; but `result`, and those that count wrong passwords.
 std::vector<std::string> all_rows(SQLite::Database& state) {
   std::vector<std::string> tables;
-  SQLite::Statement names(state, "SELECT name FROM sqlite_schema WHERE type = 'table' AND name != 'result'");
+  SQLite::Statement names(
+      state, "SELECT name FROM sqlite_schema WHERE type = 'table' AND name NOT IN ('result', 'guess')");
   while (names.executeStep()) {
     tables.push_back(names.getColumn(0).getString());
   }
   std::vector<std::string> rows;
   for (const auto& table : tables) {
-    SQLite::Statement query(state, "SELECT * FROM " + table);
+    SQLite::Statement query(state, "SELECT * FROM " + table + (table == "audit" ? " WHERE action != 7" : ""));
     while (query.executeStep()) {
       std::string row = table;
       for (int i = 0; i < query.getColumnCount(); ++i) {

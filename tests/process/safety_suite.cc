@@ -343,7 +343,7 @@ TEST(SafetySuite, J17_AFlippedBitInTheLogStopsTheNodeWhichNamesTheFile) {
   cluster.stop(victim, SIGTERM);
   std::filesystem::path damaged;
   for (const auto& entry : std::filesystem::recursive_directory_iterator(cluster.data_folder(victim))) {
-    if (!entry.is_regular_file() || entry.path().filename().string().starts_with("state.db")) {
+    if (!entry.is_regular_file() || entry.path().extension() != ".log") {
       continue;
     }
     std::fstream file(entry.path(), std::ios::in | std::ios::out | std::ios::binary);

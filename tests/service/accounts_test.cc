@@ -175,12 +175,12 @@ TEST(Accounts, ListsByGlobInPages) {
   EXPECT_EQ(other_query.error().field, "page_token");
 }
 
-TEST(Accounts, EveryCallButThoseThatGiveATokenNeedsOne) {
+TEST(Accounts, EveryCallButThoseThatLetInNeedsAToken) {
   Api api;
   (void)api.create("alice");
   for (const auto& method : service::methods()) {
-    if (method.name == "CreateAccount" || method.name == "LogIn" ||
-        method.kind != service::MethodKind::unary) {
+    if (method.name == "CreateAccount" || method.name == "LogIn" || method.name == "GetRegistration" ||
+        method.name == "GetLink" || method.kind != service::MethodKind::unary) {
       continue;
     }
     for (const char* authorization :

@@ -91,7 +91,7 @@ TEST(Limits, Passwords) {
   for (const std::size_t size : {base::kMinPasswordBytes, base::kMaxPasswordBytes}) {
     v1::CreateAccountRequest create;
     create.set_name("size" + std::to_string(size));
-    create.set_password(std::string(size, 'p'));
+    create.set_password("k7#Vq" + std::string(size - 5, 'p'));
     EXPECT_TRUE(raw(api, create, alice));
   }
 }

@@ -149,7 +149,7 @@ void LocalNode::give_out(const std::vector<chat::SharedEvent>& events) {
   for (const auto& event : events) {
     for (auto item = watchers_.begin(); item != watchers_.end();) {
       const auto& [start, sink] = item->second;
-      if (std::ranges::find(event->audience, start.account) == event->audience.end()) {
+      if (!event->is_for(start.account)) {
         ++item;
         continue;
       }

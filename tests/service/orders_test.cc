@@ -17,11 +17,11 @@ using ::testing::HasSubstr;
 constexpr std::string_view kCluster = "parley.v1.ClusterService";
 
 template <class Response, class Request>
-base::Result<Response> order(service::Service& service, const Request& request, bool is_admin = true) {
+base::Result<Response> order(service::Service& service, const Request& request, bool is_operator = true) {
   std::promise<base::Result<std::string>> promise;
   auto future = promise.get_future();
   service.call(*service::find_method(kCluster, Api::method_of<Request>()), request.SerializeAsString(),
-               {.is_admin = is_admin},
+               {.is_operator = is_operator},
                [&](base::Result<std::string> result) { promise.set_value(std::move(result)); });
   const auto bytes = future.get();
   if (!bytes) {

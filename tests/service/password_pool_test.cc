@@ -10,7 +10,9 @@
 #include <chrono>
 #include <fstream>
 #include <future>
+#include <latch>
 #include <string>
+#include <vector>
 
 namespace parley::service {
 namespace {
@@ -22,13 +24,14 @@ class Passwords : public ::testing::Test {
   base::Result<std::string> hash(std::string password) {
     std::promise<base::Result<std::string>> promise;
     auto answer = promise.get_future();
-    pool_.hash(std::move(password), deadline(), [&](auto result) { promise.set_value(std::move(result)); });
+    pool_.hash(std::move(password), {}, deadline(),
+               [&](auto result) { promise.set_value(std::move(result)); });
     return answer.get();
   }
   base::Result<bool> verify(std::string hash, std::string password) {
     std::promise<base::Result<bool>> promise;
     auto answer = promise.get_future();
-    pool_.verify(std::move(hash), std::move(password), deadline(),
+    pool_.verify(std::move(hash), std::move(password), {}, deadline(),
                  [&](auto result) { promise.set_value(std::move(result)); });
     return answer.get();
   }
@@ -58,6 +61,30 @@ class NoMoreMemory {
   rlimit before_{};
 };
 
+TEST(PasswordQueue, ServesTheLeastSuspectFirstAndRefusesTheMost) {
+  const auto later = std::chrono::steady_clock::now() + std::chrono::minutes(5);
+  std::latch is_busy(1);
+  std::latch may_go_on(1);
+  std::latch answered(5);
+  std::vector<std::string> order;
+  PasswordPool pool({.passes = 1, .memory_size_bytes = 8'192}, 1, 4);
+  pool.hash("first", {}, later, [&](const auto&) {
+    is_busy.count_down();
+    may_go_on.wait();
+  });
+  is_busy.wait();
+  for (const Asker& asker :
+       {Asker{"wave", 1}, Asker{"crowd", 1}, Asker{"guesser", 9}, Asker{"crowd", 1}, Asker{"owner", 1}}) {
+    pool.verify({}, "password", asker, later, [&, asker](const auto& result) {
+      order.push_back(asker.network + (result ? "" : " refused"));
+      answered.count_down();
+    });
+  }
+  may_go_on.count_down();
+  answered.wait();
+  EXPECT_EQ(order, (std::vector<std::string>{"guesser refused", "owner", "wave", "crowd", "crowd"}));
+}
+
 // Whoever steals a state pays so much for each guess.
 TEST(PasswordCosts, AreByDefaultWhatLibsodiumAdvisesForLogIns) {
   const PasswordCost cost = ServiceOptions().password_cost;
@@ -65,7 +92,7 @@ TEST(PasswordCosts, AreByDefaultWhatLibsodiumAdvisesForLogIns) {
   EXPECT_EQ(cost.memory_size_bytes, crypto_pwhash_argon2id_MEMLIMIT_INTERACTIVE);
   PasswordPool pool(cost, 1, 1);
   std::promise<base::Result<std::string>> promise;
-  pool.hash("correct horse", std::chrono::steady_clock::now() + std::chrono::minutes(5),
+  pool.hash("correct horse", {}, std::chrono::steady_clock::now() + std::chrono::minutes(5),
             [&](auto result) { promise.set_value(std::move(result)); });
   const auto hashed = promise.get_future().get();
   ASSERT_TRUE(hashed.has_value()) << hashed.error().message;

@@ -10,7 +10,9 @@
 #include "base/ensure.h"
 #include "tests/process/cluster.h"
 #include "tests/process/members.h"
+#include "tests/process/person.h"
 #include "tests/soak/run.h"
+#include "tests/support/wait_until.h"
 
 namespace parley::testing {
 namespace {
@@ -39,6 +41,18 @@ class Upgrade : public ::testing::Test {
     say("node {} is {}: {} sends, longest gap {} ms", node, is_new ? "upgraded" : "of the last release again",
         crowd_.acknowledged(), crowd_.take_longest_gap().count());
   }
+  // At node 1. Empty: done.
+  std::string why_no_room() {
+    const auto api = grpc_api(cluster_, {1});
+    const World world{.api = api.get()};
+    Person maker(world, "maker");
+    EXPECT_TRUE(maker.sign_up() || maker.log_in());
+    v1::CreateRoomRequest request;
+    request.set_name("general");
+    v1::CreateRoomResponse response;
+    const auto made = api->call("CreateRoom", maker.token(), request, response);
+    return made ? "" : made.error().reason;
+  }
   void expect_nothing_lost(const std::string& name) {
     const Verdict verdict = conclude(cluster_, crowd_, cluster_.ids(), name);
     say("{} acknowledged; lost {}, doubled {}, reordered {}, diverged {}", crowd_.acknowledged(),
@@ -58,9 +72,12 @@ TEST_F(Upgrade, OneNodeAfterAnotherAndBack) {
   crowd_.wait_for_more(500);
   change(1, true);
   change(2, true);
+  EXPECT_EQ(why_no_room(), "UPGRADE_UNFINISHED");
   change(1, false);
   change(1, true);
   change(3, true);
+  EXPECT_TRUE(wait_until([this] { return why_no_room().empty(); }));
+  change(2, true);
   expect_nothing_lost("upgrade");
 }
 

@@ -19,7 +19,7 @@ void fill_valid(Message& message, const ValidFields& fields) {
       reflection->SetString(&message, field, fields.name);
     } else if (name == "password" || name == "new_password") {
       reflection->SetString(&message, field, fields.password);
-    } else if (name == "body") {
+    } else if (name == "body" || name == "query") {
       reflection->SetString(&message, field, "hello");
     } else if (name == "pattern") {
       reflection->SetString(&message, field, "*");
@@ -27,6 +27,10 @@ void fill_valid(Message& message, const ValidFields& fields) {
       reflection->SetString(&message, field, fields.request_id);
     } else if (name == "message_ids") {
       reflection->AddUInt64(&message, field, fields.message_id);
+    } else if (name == "message_id") {
+      reflection->SetUInt64(&message, field, fields.message_id);
+    } else if (name == "emoji") {
+      reflection->SetString(&message, field, "👍");
     } else if (name == "messages") {
       fill_valid(*reflection->AddMessage(&message, field), fields);
     } else if (name == "recipient_id") {
@@ -91,6 +95,8 @@ void Mutator::mutate(Message& message) {
     reflection->SetUInt32(&message, field, static_cast<std::uint32_t>(number()));
   } else if (field->cpp_type() == FieldDescriptor::CPPTYPE_INT32) {
     reflection->SetInt32(&message, field, static_cast<std::int32_t>(static_cast<std::uint32_t>(number())));
+  } else if (field->cpp_type() == FieldDescriptor::CPPTYPE_ENUM) {
+    reflection->SetEnumValue(&message, field, static_cast<int>(number()));
   } else {
     reflection->SetBool(&message, field, below(2) == 0);
   }

@@ -16,6 +16,7 @@ constexpr Duration kPatience{2'000'000};
 constexpr Duration kPauseMin{2'000};
 constexpr Duration kPauseMax{60'000};
 constexpr std::uint64_t kReadsPercent = 30;
+constexpr std::uint64_t kChoresPercent = 30;
 constexpr std::uint64_t kLostAnswersPercent = 3;
 constexpr std::uint64_t kLongestPadding = 1'500;
 
@@ -71,7 +72,11 @@ void People::begin(Person& person) {
   person.is_busy = true;
   person.begun = world_.history.begins();
   person.body.clear();
-  if (person.account.is_none()) {
+  person.has_chore = have_chores_ && !person.account.is_none() && rng_.chance(kChoresPercent);
+  if (person.has_chore) {
+    person.lost_answer.reset();
+    person.command = draw_chore(person);
+  } else if (person.account.is_none()) {
     person.command = chat::CreateAccount{.request = new_request(),
                                          .name = name_of(person.number),
                                          .password_hash = "$argon2id$fake",
@@ -90,6 +95,61 @@ void People::begin(Person& person) {
   attempt(person);
 }
 
+// Many are refused. Events and state hashes show whether all nodes decide alike.
+chat::Command People::draw_chore(Person& person) {
+  const chat::RequestKey request = new_request();
+  const chat::Authority self{person.account, person.session};
+  const Person& other = people_[rng_.below(people_.size())];
+  const std::string text = fmt::format("@{} chore {}", name_of(other.number), requests_);
+  const auto change = static_cast<chat::MessageChange>(1 + rng_.below(6));
+  const bool has_text = change != chat::MessageChange::retract && change < chat::MessageChange::pin;
+  switch (rng_.below(room_.is_none() ? 4 : 14)) {
+    case 0:
+      return chat::MakeLink{request, self, {}, chat::hash_of_code(text)};
+    case 1:
+      return chat::WrongPassword{request, self, {}, chat::key_of_name(text), person.account};
+    case 2:
+      return chat::CreateRoom{request, self, {"room", "room"}, text, false, rng_.chance(50)};
+    case 3:
+      return chat::SetProfile{request, self, chat::FoldedName{text, text}};
+    case 4:
+      return chat::UpdateRoom{.request = request, .authority = self, .room = room_, .topic = text};
+    case 5:
+      return chat::JoinOrLeave{request, self, room_, rng_.chance(80)};
+    case 6:
+      return chat::ChangeMembers{request,
+                                 self,
+                                 room_,
+                                 static_cast<chat::MemberChange>(1 + rng_.below(4)),
+                                 {other.account.is_none() ? person.account : other.account}};
+    case 7:
+      return chat::SetSeat{request, self, room_, said_in_room_, rng_.chance(50)};
+    case 8:
+    case 9:
+    case 10:
+      return chat::ChangeMessage{request, self, said_in_room_, change, has_text ? text : ""};
+    default:
+      return chat::SendMessage{request, self, {}, {}, text, room_, said_in_room_};
+  }
+}
+
+void People::on_chore(Person& person, const chat::CommandResult& result) {
+  const std::pair answer(result.verdict, result.position);
+  if (chat::is_final(result.verdict) &&
+      std::exchange(person.lost_answer, answer).value_or(answer) != answer) {
+    world_.history.report(fmt::format("a chore of {} is decided twice", name_of(person.number)));
+  }
+  if (rng_.chance(kChoresPercent)) {
+    retry(person);
+    return;
+  }
+  if (result.verdict == chat::Verdict::done && std::holds_alternative<chat::CreateRoom>(person.command)) {
+    room_ = chat::RoomId(result.position.value());
+  }
+  said_in_room_ = std::max(said_in_room_, result.message.id);
+  done(person);
+}
+
 void People::attempt(Person& person) {
   const std::uint64_t attempt = ++person.attempt;
   world_.scheduler.after(kPatience, [this, &person, attempt] {
@@ -98,7 +158,7 @@ void People::attempt(Person& person) {
     }
   });
   ShippedNode& node = *asked_[rng_.below(asked_.size())];
-  if (person.body.empty() && !person.account.is_none()) {
+  if (person.body.empty() && !person.has_chore && !person.account.is_none()) {
     read(person, node);
   } else {
     write(person, node);
@@ -131,7 +191,9 @@ void People::write(Person& person, ShippedNode& node) {
                if (attempt != person.attempt) {
                  return;
                }
-               if (result && !rng_.chance(kLostAnswersPercent)) {
+               if (result && person.has_chore) {
+                 on_chore(person, *result);
+               } else if (result && !rng_.chance(kLostAnswersPercent)) {
                  on_result(person, *result);
                } else {
                  retry(person);

@@ -1,10 +1,12 @@
-// People: each does one thing at a time, sends a message or reads, through any node, and asks again with the
-// same bytes until the outcome is known, as every client of ours does. Owned by: the run. One thread.
+// People: each does one thing at a time, sends a message, reads, or does a chore in a room, through any node,
+// and asks again with the same bytes until the outcome is known, as every client of ours does. Owned by: the
+// run. One thread.
 #pragma once
 
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -23,6 +25,8 @@ class People {
   // From now on nobody else is asked. Not empty.
   void ask_only(std::vector<ShippedNode*> nodes) { asked_ = std::move(nodes); }
   void ask_also(ShippedNode& node) { asked_.push_back(&node); }
+  // The first of them raises the format of the state.
+  void give_chores() { have_chores_ = true; }
   // They finish what they do, and begin nothing new.
   void stop() { is_stopping_ = true; }
   [[nodiscard]] bool are_done() const;
@@ -46,6 +50,8 @@ class People {
     base::Position newest_sent;  // to the last recipient
     std::string body;            // of the message that it sends; empty: it reads, or makes its account
     base::Position begun;
+    bool has_chore = false;
+    std::optional<std::pair<chat::Verdict, base::Position>> lost_answer;  // to the chore
   };
 
   void think(Person& person);
@@ -57,6 +63,8 @@ class People {
   void read(Person& person, ShippedNode& node);
   void on_read(Person& person, chat::Reader& reader);
   void on_result(Person& person, const chat::CommandResult& result);
+  [[nodiscard]] chat::Command draw_chore(Person& person);
+  void on_chore(Person& person, const chat::CommandResult& result);
   [[nodiscard]] chat::RequestKey new_request();
   [[nodiscard]] static std::string name_of(std::size_t number) { return "person-" + std::to_string(number); }
 
@@ -64,9 +72,12 @@ class People {
   std::vector<ShippedNode*> asked_;
   Rng rng_;
   std::vector<Person> people_;
+  chat::RoomId room_;
+  chat::MessageId said_in_room_;  // last
   std::uint64_t requests_ = 0;
   std::uint64_t writes_ = 0;
   std::uint64_t reads_ = 0;
+  bool have_chores_ = false;
   bool is_stopping_ = false;
 };
 

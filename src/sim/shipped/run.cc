@@ -42,7 +42,7 @@ std::map<std::string, std::uint32_t> hashes_of(SQLite::Database& db) {
   std::map<std::string, std::uint32_t> hashes;
   while (tables.executeStep()) {
     const std::string table = tables.getColumn(0);
-    SQLite::Statement rows(db, "SELECT * FROM \"" + table + "\" ORDER BY 1, 2, 3");
+    SQLite::Statement rows(db, "SELECT * FROM \"" + table + "\" NOT INDEXED");  // in the order of its key
     std::uint32_t hash = 0;
     while (rows.executeStep()) {
       for (int column = 0; column < rows.getColumnCount(); ++column) {
@@ -139,10 +139,10 @@ bool ShippedRun::all_are_equal() const {
   return hashes.size() == 1;
 }
 
-// Each acknowledged message is where it was told to be, and no message is there twice.
+// Each acknowledged message is where it was told to be, and none is there twice but the retracted.
 void ShippedRun::check_messages(const ShippedNode& node) {
   SQLite::Database db = open_state(node);
-  SQLite::Statement rows(db, "SELECT id, body FROM message ORDER BY id");
+  SQLite::Statement rows(db, "SELECT id, body FROM message WHERE body NOT LIKE '(%' ORDER BY id");
   std::map<std::string, std::uint64_t> there;
   while (rows.executeStep()) {
     const std::string body = rows.getColumn(1);
@@ -190,6 +190,9 @@ void ShippedRun::get_into_trouble() {
   // A wiped disk before the founding is a new node, and all are awaited: trouble begins after it.
   demand_progress("a new cluster takes no writes");
   nemesis_.start();
+  if (options_.seed % 4 == 1) {  // the format is raised in the midst of trouble
+    cluster_.scheduler.after(options_.trouble / 4, [this] { cluster_.people->give_chores(); });
+  }
   for (Duration left = options_.trouble; left > Duration(0); left -= kVerifiedEvery) {
     cluster_.run_for(std::min(left, kVerifiedEvery));
     operator_.verify_states();

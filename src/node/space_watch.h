@@ -1,4 +1,4 @@
-// RoomWatch: looks how much is free on the disks of a node's log and state, on a thread of its own: where a
+// SpaceWatch: looks how much is free on the disks of a node's log and state, on a thread of its own: where a
 // file system hangs, nobody else waits for the answer. Owned by: the replica. Any thread asks.
 #pragma once
 
@@ -12,22 +12,22 @@
 #include <string>
 #include <thread>
 
-#include "node/room.h"
+#include "node/space.h"
 #include "wal/file_system.h"
 
 namespace parley::node {
 
-class RoomWatch {
+class SpaceWatch {
  public:
   // Called on this thread: there is more room than before, or less.
-  using Seen = std::move_only_function<void(RoomSeen)>;
+  using Seen = std::move_only_function<void(SpaceSeen)>;
   // Of the state's file, free and to be written again: what was deleted leaves it no smaller.
   using Reusable = std::function<std::uint64_t()>;
 
-  RoomWatch(wal::FileSystem& files, std::string data_folder, Reusable reusable_bytes, Seen seen);
-  ~RoomWatch() { stop(); }
-  RoomWatch(const RoomWatch&) = delete;
-  RoomWatch& operator=(const RoomWatch&) = delete;
+  SpaceWatch(wal::FileSystem& files, std::string data_folder, Reusable reusable_bytes, Seen seen);
+  ~SpaceWatch() { stop(); }
+  SpaceWatch(const SpaceWatch&) = delete;
+  SpaceWatch& operator=(const SpaceWatch&) = delete;
 
   void stop();
 
@@ -39,15 +39,15 @@ class RoomWatch {
  private:
   struct Disk {
     std::string folder;
-    RoomGauge gauge;
+    SpaceGauge gauge;
     std::atomic<std::uint64_t> free_bytes{UINT64_MAX};
     std::atomic<std::uint64_t> reserve_bytes{0};
   };
 
   void run(const std::stop_token& stop);
   void look();
-  [[nodiscard]] Room look_at_state();
-  [[nodiscard]] Room look_at_log();
+  [[nodiscard]] Space look_at_state();
+  [[nodiscard]] Space look_at_log();
   [[nodiscard]] static bool note(Disk& disk, const wal::DiskResult<wal::DiskRoom>& room);
 
   wal::FileSystem& files_;
@@ -55,7 +55,7 @@ class RoomWatch {
   Seen seen_;
   Disk state_;
   Disk log_;
-  Room told_ = Room::plenty;
+  Space told_ = Space::plenty;
   std::mutex mutex_;  // of the wait alone
   std::condition_variable_any stopped_;
   std::jthread thread_;

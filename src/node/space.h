@@ -1,4 +1,4 @@
-// Room: how much is free on the disks that a node writes to, in steps that each ask for something else.
+// Space: how much is free on the disks that a node writes to, in steps that each ask for something else.
 // Owned by: nobody, values. Any thread.
 #pragma once
 
@@ -11,7 +11,7 @@
 namespace parley::node {
 
 // The order is that of need; peers tell it by its number.
-enum class Room : std::uint8_t {
+enum class Space : std::uint8_t {
   plenty,
   scarce,  // the log keeps no more than it must
   little,  // no new writes of clients, but what frees room; another node leads, if it has more
@@ -27,29 +27,29 @@ enum class Room : std::uint8_t {
 
 // The step that a disk is on. Back up it goes only with half as much again, or the writes that it lets in
 // would end it at once. Passive. Owned by: whoever looks at the disk.
-class RoomGauge {
+class SpaceGauge {
  public:
-  Room look(const wal::DiskRoom& disk) {
-    const Room without_margin = step(disk.free_bytes, reserve_bytes(disk));
+  Space look(const wal::DiskRoom& disk) {
+    const Space without_margin = step(disk.free_bytes, reserve_bytes(disk));
     room_ = std::max(without_margin, std::min(room_, step(disk.free_bytes / 3 * 2, reserve_bytes(disk))));
     return room_;
   }
-  [[nodiscard]] Room last() const { return room_; }
+  [[nodiscard]] Space last() const { return room_; }
 
  private:
-  static Room step(std::uint64_t free_bytes, std::uint64_t reserve_bytes) {
-    return free_bytes < reserve_bytes / 4   ? Room::none
-           : free_bytes < reserve_bytes     ? Room::little
-           : free_bytes < 4 * reserve_bytes ? Room::scarce
-                                            : Room::plenty;
+  static Space step(std::uint64_t free_bytes, std::uint64_t reserve_bytes) {
+    return free_bytes < reserve_bytes / 4   ? Space::none
+           : free_bytes < reserve_bytes     ? Space::little
+           : free_bytes < 4 * reserve_bytes ? Space::scarce
+                                            : Space::plenty;
   }
 
-  Room room_ = Room::plenty;
+  Space room_ = Space::plenty;
 };
 
 // News for the core loop.
-struct RoomSeen {
-  Room room = Room::plenty;
+struct SpaceSeen {
+  Space room = Space::plenty;
   std::string what;  // for people, of the fuller disk
 };
 

@@ -1,4 +1,4 @@
-#include "node/room_watch.h"
+#include "node/space_watch.h"
 
 #include <fmt/format.h>
 
@@ -17,7 +17,7 @@ constexpr std::uint64_t kMebibyte = 1024ULL * 1024;
 
 }  // namespace
 
-RoomWatch::RoomWatch(wal::FileSystem& files, std::string data_folder, Reusable reusable_bytes, Seen seen)
+SpaceWatch::SpaceWatch(wal::FileSystem& files, std::string data_folder, Reusable reusable_bytes, Seen seen)
     : files_(files),
       reusable_bytes_(std::move(reusable_bytes)),
       seen_(std::move(seen)),
@@ -27,14 +27,14 @@ RoomWatch::RoomWatch(wal::FileSystem& files, std::string data_folder, Reusable r
         run(stop);
       }) {}
 
-void RoomWatch::stop() {
+void SpaceWatch::stop() {
   thread_.request_stop();
   if (thread_.joinable()) {
     thread_.join();
   }
 }
 
-void RoomWatch::run(const std::stop_token& stop) {
+void SpaceWatch::run(const std::stop_token& stop) {
   name_this_thread("room");
   std::unique_lock lock(mutex_);
   while (!stop.stop_requested()) {
@@ -43,10 +43,10 @@ void RoomWatch::run(const std::stop_token& stop) {
   }
 }
 
-void RoomWatch::look() {
-  const Room of_state = look_at_state();
-  const Room of_log = look_at_log();
-  const Room room = std::max(of_state, of_log);
+void SpaceWatch::look() {
+  const Space of_state = look_at_state();
+  const Space of_log = look_at_log();
+  const Space room = std::max(of_state, of_log);
   if (room == told_) {
     return;
   }
@@ -60,7 +60,7 @@ void RoomWatch::look() {
 }
 
 // False: it cannot tell, and is taken at its last word.
-bool RoomWatch::note(Disk& disk, const wal::DiskResult<wal::DiskRoom>& room) {
+bool SpaceWatch::note(Disk& disk, const wal::DiskResult<wal::DiskRoom>& room) {
   if (room) {
     disk.free_bytes = room->free_bytes;
     disk.reserve_bytes = reserve_bytes(*room);
@@ -69,7 +69,7 @@ bool RoomWatch::note(Disk& disk, const wal::DiskResult<wal::DiskRoom>& room) {
 }
 
 // What was deleted is room for what is written next, as long as there is some for SQLite's write-ahead log.
-Room RoomWatch::look_at_state() {
+Space SpaceWatch::look_at_state() {
   auto room = files_.room(state_.folder);
   if (!note(state_, room)) {
     return state_.gauge.last();
@@ -82,7 +82,7 @@ Room RoomWatch::look_at_state() {
 }
 
 // It needs half as much: what it has too much of goes soon.
-Room RoomWatch::look_at_log() {
+Space SpaceWatch::look_at_log() {
   auto room = files_.room(log_.folder);
   if (!note(log_, room)) {
     return log_.gauge.last();
@@ -91,12 +91,12 @@ Room RoomWatch::look_at_log() {
   return log_.gauge.look(*room);
 }
 
-std::optional<std::uint64_t> RoomWatch::free_bytes() const {
+std::optional<std::uint64_t> SpaceWatch::free_bytes() const {
   const std::uint64_t free_bytes = std::min(state_.free_bytes.load(), log_.free_bytes.load());
   return free_bytes == UINT64_MAX ? std::nullopt : std::optional(free_bytes);
 }
 
-std::optional<std::string> RoomWatch::why_not(std::uint64_t more_bytes) const {
+std::optional<std::string> SpaceWatch::why_not(std::uint64_t more_bytes) const {
   const std::uint64_t free_bytes = state_.free_bytes;
   const std::uint64_t needed_bytes = state_.reserve_bytes + more_bytes;
   if (free_bytes >= needed_bytes) {

@@ -1,4 +1,4 @@
-#include "node/room_keeper.h"
+#include "node/space_keeper.h"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -12,9 +12,9 @@ namespace parley::node {
 namespace {
 
 // That more than half of them have.
-Room of_most(std::vector<Room> rooms) {
+Space of_most(std::vector<Space> rooms) {
   if (rooms.empty()) {
-    return Room::plenty;
+    return Space::plenty;
   }
   const auto middle = rooms.begin() + static_cast<std::ptrdiff_t>(rooms.size() / 2);
   std::ranges::nth_element(rooms, middle);
@@ -24,28 +24,28 @@ Room of_most(std::vector<Room> rooms) {
 }  // namespace
 
 // Who is silent stores nothing.
-Room RoomKeeper::of(const raft::Status& status, const raft::Member& member) const {
+Space SpaceKeeper::of(const raft::Status& status, const raft::Member& member) const {
   const auto peer = std::ranges::find(status.peers, member, &raft::PeerStatus::member);
   if (peer == status.peers.end()) {
     return own_.room;
   }
   const auto heard = others_.find(member);
-  return !peer->recently_active ? Room::none : heard == others_.end() ? told_ : heard->second;
+  return !peer->recently_active ? Space::none : heard == others_.end() ? told_ : heard->second;
 }
 
-Room RoomKeeper::of_majority(const raft::Core& core) const {
+Space SpaceKeeper::of_majority(const raft::Core& core) const {
   if (core.role() != raft::Role::leader) {
     return told_;
   }
   const bool has_all =
-      own_.room < Room::little && told_ < Room::little &&
-      std::ranges::all_of(others_, [](const auto& other) { return other.second < Room::little; });
+      own_.room < Space::little && told_ < Space::little &&
+      std::ranges::all_of(others_, [](const auto& other) { return other.second < Space::little; });
   if (has_all) {
-    return Room::plenty;
+    return Space::plenty;
   }
   const raft::Status status = core.status();
   const auto rooms_of = [&](const std::vector<raft::Member>& voters) {
-    std::vector<Room> rooms;
+    std::vector<Space> rooms;
     for (const raft::Member& voter : voters) {
       rooms.push_back(of(status, voter));
     }
@@ -55,22 +55,23 @@ Room RoomKeeper::of_majority(const raft::Core& core) const {
                   of_most(rooms_of(status.configuration.outgoing_voters)));
 }
 
-bool RoomKeeper::is_full(const raft::Core& core, const raft::Member& member) const {
+bool SpaceKeeper::is_full(const raft::Core& core, const raft::Member& member) const {
   if (member == core.config().self) {
-    return own_.room >= Room::little;
+    return own_.room >= Space::little;
   }
   const auto heard = others_.find(member);
-  return core.role() == raft::Role::leader && heard != others_.end() && heard->second >= Room::little;
+  return core.role() == raft::Role::leader && heard != others_.end() && heard->second >= Space::little;
 }
 
-bool RoomKeeper::is_hearsay(const raft::Core& core) const {
-  return told_ >= Room::little && std::ranges::any_of(core.status().peers, [&](const raft::PeerStatus& peer) {
+bool SpaceKeeper::is_hearsay(const raft::Core& core) const {
+  return told_ >= Space::little &&
+         std::ranges::any_of(core.status().peers, [&](const raft::PeerStatus& peer) {
            return peer.recently_active && !others_.contains(peer.member);
          });
 }
 
-std::string RoomKeeper::why_refused(const raft::Core& core) const {
-  if (core.role() != raft::Role::leader || of_majority(core) < Room::little) {
+std::string SpaceKeeper::why_refused(const raft::Core& core) const {
+  if (core.role() != raft::Role::leader || of_majority(core) < Space::little) {
     return "";
   }
   std::vector<std::uint32_t> full;

@@ -1,0 +1,179 @@
+// What can be said of a command without a state: its parts, its format, whether it is well formed.
+#include "chat/command.h"
+
+#include <algorithm>
+#include <array>
+#include <limits>
+#include <utility>
+
+#include "base/limits.h"
+#include "chat/command_fields.h"
+#include "chat/names.h"
+#include "chat/validate.h"
+
+namespace parley::chat {
+namespace {
+
+constexpr std::size_t kMaxPasswordHashBytes = 256;
+constexpr std::size_t kMaxAddressBytes = 512;
+constexpr std::size_t kMaxKeyBytes = 4'096;  // one character may fold to 18
+constexpr std::size_t kCharBytes = 4;
+constexpr std::array<std::uint32_t, 3> kNewestCommandByFormat = {13, 20, 27};
+static_assert(kNewestCommandByFormat.back() == kNewestCommand);
+
+// An id is a position, and SQLite's integers are signed.
+bool is_id_or_none(IsId auto id) { return std::in_range<std::int64_t>(id.value()); }
+bool is_id(IsId auto id) { return !id.is_none() && is_id_or_none(id); }
+bool is_text(const std::string& text, std::size_t max_bytes) {
+  return text.size() <= max_bytes && is_utf8(text);
+}
+
+class FormCheck {
+ public:
+  template <class T>
+  void look_at(const T& value) {
+    if constexpr (IsOptional<T>) {
+      if (value) {
+        look_at(*value);
+      }
+    } else {
+      if constexpr (requires { check(value); }) {
+        check(value);
+      }
+      if constexpr (HasFields<T>) {
+        for_each_field(value, [&](const auto& field) { look_at(field); });
+      }
+    }
+  }
+  [[nodiscard]] const char* flaw() const { return flaw_; }
+
+ private:
+  void need(bool holds, const char* flaw) { flaw_ = flaw_ == nullptr && !holds ? flaw : flaw_; }
+  void need_hash(const std::string& hash) {
+    need(!hash.empty() && hash.size() <= kMaxPasswordHashBytes, "a password hash of a wrong size");
+  }
+  void need_line(const std::string& text) {
+    need(is_text(text, kCharBytes * base::kMaxLineChars), "a wrong line");
+  }
+
+  // Fields, wherever they stand.
+  void check(const RequestKey& key) { need(!key.id.is_none(), "no request id"); }
+  void check(const Authority& who) { need(!who.account.is_none(), "an authority without account"); }
+  void check(const SessionHash& session) { need(!session.is_none(), "no session"); }
+  void check(AccountId id) { need(is_id_or_none(id), "an account that cannot be"); }
+  void check(MessageId id) { need(is_id_or_none(id), "a message that cannot be"); }
+  void check(RoomId id) { need(is_id_or_none(id), "a room that cannot be"); }
+  void check(const FoldedName& name) {
+    need(is_text(name.shown, kCharBytes * base::kMaxShownNameChars) && is_text(name.key, kMaxKeyBytes),
+         "a wrong name");
+  }
+  void check(PasswordVersion version) { need(is_id(version), "no password version"); }
+  void check(const Whom& whom) { need(is_name(whom.name), "no name"); }
+  void check(Registration way) {
+    need(way >= Registration::open && way <= Registration::closed, "no registration");
+  }
+  void check(Standing standing) {
+    need(standing >= Standing::member && standing <= Standing::disabled, "no standing");
+  }
+  void check(const Origin& from) {
+    for_each_field(
+        from, [&](const std::string& text) { need(is_text(text, Origin::kMaxBytes), "a wrong origin"); });
+  }
+  void check(IsList auto ids) {
+    need(!ids.empty() && ids.size() <= base::kMaxIdsPerRequest, "a set of no ids, or too many");
+    need(std::ranges::all_of(ids, [](auto id) { return is_id(id); }), "an id that is none");
+    std::ranges::sort(ids);
+    need(std::ranges::adjacent_find(ids) == ids.end(), "an id twice");
+  }
+
+  // Commands, beyond that.
+  void check(const CreateAccount& c) {
+    need(is_name(c.name), "an account without name");
+    need(c.origin || !c.invitation, "an invitation without origin");
+    need_hash(c.password_hash);
+  }
+  void check(const LogIn& c) { need(!c.account.is_none(), "a log-in without account"); }
+  void check(const ChangePassword& c) { need_hash(c.new_password_hash); }
+  void check(const ResetPassword& c) { need_hash(c.new_password_hash); }
+  void check(const SendMessage& c) {
+    need(c.room.is_none() ? is_name(c.recipient) : c.recipient.empty(), "no recipient, or two");
+    need(!c.body.empty() && is_text(c.body, base::kMaxBodyBytes), "a body of a wrong size, or no UTF-8");
+  }
+  void check(const AnnounceNode& c) {
+    need(!c.node.is_none() && !c.incarnation.is_none(), "a node without id or incarnation");
+    need(
+        std::max({c.peer_address.size(), c.client_address.size(), c.http_address.size()}) <= kMaxAddressBytes,
+        "a long address");
+  }
+  void check(const MakeLink& c) {
+    need(c.uses >= 1 && c.uses <= base::kMaxLinkUses && c.days >= 1 && c.days <= base::kMaxLinkDays,
+         "a link beyond the limits");
+  }
+  void check(const CreateRoom& c) {
+    need(!c.name.key.empty(), "a room without name");
+    need_line(c.topic);
+  }
+  void check(const UpdateRoom& c) {
+    need(!c.name || !c.name->key.empty(), "a room without name");
+    need_line(c.topic.value_or(""));
+  }
+  void check(const ChangeMembers& c) {
+    need(c.change >= MemberChange::add && c.change <= MemberChange::make_member, "no change");
+    need(c.accounts.size() <= base::kMaxMembersPerChange, "too many members at once");
+  }
+  void check(const ChangeMessage& c) {
+    need(c.change >= MessageChange::edit && c.change <= MessageChange::unpin, "no change");
+    const bool is_edit = c.change == MessageChange::edit;
+    const bool has_text = is_edit || c.change == MessageChange::react || c.change == MessageChange::unreact;
+    need(c.text.empty() != has_text && is_text(c.text, is_edit ? base::kMaxBodyBytes : base::kMaxEmojiBytes),
+         "a wrong text");
+  }
+  void check(const SetProfile& c) { need_line(c.about.value_or("")); }
+
+  const char* flaw_ = nullptr;
+};
+
+template <class Part>
+const Part* part_of(const Command& command) {
+  const Part* found = nullptr;
+  const auto look = [&found]<class T>(const T& field) {
+    if constexpr (Is<T, Part>) {
+      found = &field;
+    } else if constexpr (Is<T, std::optional<Part>>) {
+      found = field ? &*field : nullptr;
+    }
+  };
+  std::visit([&look](const auto& c) { for_each_field(c, look); }, command);
+  return found;
+}
+
+}  // namespace
+
+std::expected<void, std::string> well_formed(const Command& command) {
+  FormCheck form;
+  std::visit([&form](const auto& c) { form.look_at(c); }, command);
+  if (form.flaw() != nullptr) {
+    return std::unexpected(form.flaw());
+  }
+  return {};
+}
+
+const RequestKey* request_key(const Command& command) { return part_of<RequestKey>(command); }
+const Authority* authority(const Command& command) { return part_of<Authority>(command); }
+const Origin* origin(const Command& command) { return part_of<Origin>(command); }
+
+StateFormat format_of(const Command& command) {
+  if (const auto* const send = std::get_if<SendMessage>(&command)) {
+    return send->is_plain() ? StateFormat::first : StateFormat::rooms;
+  }
+  if (command.index() >= newest_command_of(StateFormat::access)) {
+    return StateFormat::rooms;
+  }
+  return origin(command) != nullptr ? StateFormat::access : StateFormat::first;
+}
+
+std::uint32_t newest_command_of(StateFormat format) {
+  return kNewestCommandByFormat.at(std::to_underlying(format) - 1U);
+}
+
+}  // namespace parley::chat

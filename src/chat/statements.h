@@ -1,0 +1,83 @@
+// Private to chat: the statements of tables that came with a later format, each prepared at its first use. In
+// a state of an older one, such a table has no rows and takes none. Owned by: the table; its thread.
+#pragma once
+
+#include <boost/pfr/core.hpp>
+#include <optional>
+#include <type_traits>
+#include <unordered_map>
+#include <vector>
+
+#include "chat/sqlite.h"
+#include "chat/types.h"
+
+namespace parley::chat {
+
+// A literal, so that its address names it.
+struct Sql {
+  consteval Sql(const char* literal) : text(literal) {}  // NOLINT(google-explicit-constructor)
+  const char* text;
+};
+
+class Statements {
+ public:
+  // `format`: the state's, as it changes.
+  Statements(SQLite::Database& db, const StateFormat& format, StateFormat since)
+      : db_(db), format_(format), since_(since) {}
+
+  [[nodiscard]] bool has_tables() const { return format_ >= since_; }
+
+  // `Row`: one value, or a struct with a member for each column.
+  template <class Row>
+  [[nodiscard]] std::vector<Row> all(Sql sql, const auto&... values) {
+    std::vector<Row> rows;
+    if (has_tables()) {
+      for (Run run(prepared(sql), values...); run.step();) {
+        read(run, 0, rows.emplace_back());
+      }
+    }
+    return rows;
+  }
+  template <class Row>
+  [[nodiscard]] std::optional<Row> first(Sql sql, const auto&... values) {
+    if (has_tables()) {
+      if (Run run(prepared(sql), values...); run.step()) {
+        Row row{};
+        read(run, 0, row);
+        return row;
+      }
+    }
+    return std::nullopt;
+  }
+  // How many rows it changed.
+  std::size_t change(Sql sql, const auto&... values) {
+    if (!has_tables()) {
+      return 0;
+    }
+    Run run(prepared(sql), values...);
+    run.finish();
+    return static_cast<std::size_t>(run.changes());
+  }
+
+ private:
+  template <class T>
+  static void read(const Run& run, int column, T& into) {
+    if constexpr (std::is_same_v<T, std::string>) {
+      into = run.text(column);
+    } else if constexpr (std::is_scalar_v<T>) {
+      into = static_cast<T>(run.integer(column));
+    } else if constexpr (requires { typename T::rep; }) {
+      into = run.id<T>(column);
+    } else {
+      boost::pfr::for_each_field(into, [&](auto& member) { read(run, column++, member); });
+    }
+  }
+  Prepared& prepared(Sql sql) { return prepared_.try_emplace(sql.text, db_, sql.text).first->second; }
+
+  SQLite::Database& db_;
+  const StateFormat& format_;
+  StateFormat since_;
+  std::unordered_map<const char*, Prepared> prepared_;
+};
+
+}  // namespace parley::chat

@@ -1,0 +1,111 @@
+#include <algorithm>
+#include <set>
+
+#include "base/limits.h"
+#include "chat/turn.h"
+
+namespace parley::chat {
+namespace {
+
+constexpr const char* kRetractedBody = "(message deleted)";  // clients may count on a body
+
+}  // namespace
+
+CommandResult Turn::apply(const ChangeMessage& command) {
+  const auto message = store_.messages.find(command.message);
+  DetailRow details = store_.details.find(command.message).value_or(DetailRow{.message = command.message});
+  if (!message || details.is_retracted || !sees(store_, command.authority.account, message->place)) {
+    return refuse(Verdict::no_such_message);
+  }
+  if (const auto room = store_.rooms.find(message->place.conversation); room && room->is_archived) {
+    return refuse(Verdict::room_archived);
+  }
+  Changed changed;
+  std::string emoji;
+  switch (command.change) {
+    case MessageChange::edit:
+    case MessageChange::retract:
+      changed = rewrite(command, *message, details);
+      break;
+    case MessageChange::react:
+    case MessageChange::unreact:
+      changed = react(command);
+      emoji = command.text;
+      break;
+    case MessageChange::pin:
+    case MessageChange::unpin:
+      changed = pin(command.change == MessageChange::pin, message->place.conversation, details);
+  }
+  if (!changed || !*changed) {
+    return changed ? done(command.authority.account) : refuse(changed.error());
+  }
+  details.version = position_;
+  store_.details.put(details);
+  return done(command, EventRecord::OfMessage{command.message, command.change, std::move(emoji)});
+}
+
+Turn::Changed Turn::rewrite(const ChangeMessage& command, const MessageRow& message, DetailRow& details) {
+  const bool retracts = command.change == MessageChange::retract;
+  const auto seat = store_.rooms.seat(message.place.conversation, command.authority.account);
+  const bool moderates = retracts && seat && owns(store_, *seat);
+  if (!moderates && message.sender != command.authority.account) {
+    return std::unexpected(Verdict::not_author);
+  }
+  if (!moderates && wall_unix_ms() - message.sent_at_unix_ms > base::kEditTime_ms) {
+    return std::unexpected(Verdict::too_late);
+  }
+  if (retracts) {
+    store_.details.erase(command.message);
+    store_.messages.set_body(command.message, kRetractedBody);
+    details = {.message = command.message, .is_retracted = true, .mentioned = details.mentioned};
+    return true;
+  }
+  if (command.text == message.body) {
+    return false;
+  }
+  if (store_.details.earlier_texts(command.message).size() >= base::kMaxEdits) {
+    return std::unexpected(Verdict::too_many_edits);
+  }
+  store_.details.insert_earlier_text(
+      command.message, position_,
+      {message.body, std::max(message.sent_at_unix_ms, details.edited_at_unix_ms)});
+  store_.messages.set_body(command.message, command.text);
+  details.edited_at_unix_ms = wall_unix_ms();
+  return true;
+}
+
+Turn::Changed Turn::react(const ChangeMessage& command) {
+  const bool is_wanted = command.change == MessageChange::react;
+  const auto reactions = store_.details.reactions(command.message);
+  std::set<std::string_view> emojis = {command.text};
+  for (const ReactionRow& one : reactions) {
+    if (one.account == command.authority.account && one.emoji == command.text) {
+      if (!is_wanted) {
+        store_.details.erase_reaction(command.message, one.position);
+      }
+      return !is_wanted;
+    }
+    emojis.insert(one.emoji);
+  }
+  if (!is_wanted) {
+    return false;
+  }
+  if (reactions.size() >= base::kMaxReactions || emojis.size() > base::kMaxEmojis) {
+    return std::unexpected(Verdict::too_many_reactions);
+  }
+  store_.details.insert_reaction(command.message, {position_, command.authority.account, command.text});
+  return true;
+}
+
+Turn::Changed Turn::pin(bool is_wanted, ConversationId conversation, DetailRow& details) {
+  if (is_wanted != details.pinned_in.is_none()) {
+    return false;
+  }
+  if (is_wanted && store_.details.pinned_in(conversation).size() >= base::kMaxPins) {
+    return std::unexpected(Verdict::too_many_pins);
+  }
+  details.pinned_in = is_wanted ? conversation : ConversationId();
+  return true;
+}
+
+}  // namespace parley::chat

@@ -1,0 +1,139 @@
+#include "node/searcher.h"
+
+#include <spdlog/spdlog.h>
+
+#include "chat/errors.h"
+#include "node/snapshot_files.h"
+#include "node/thread_name.h"
+
+namespace parley::node {
+namespace {
+
+constexpr std::size_t kWaitingSearches = 64;
+constexpr std::chrono::seconds kIndexLook{1};
+constexpr std::chrono::seconds kRestAfterFailure{10};
+constexpr std::chrono::milliseconds kCatchUpTime{700};  // that a search waits for the index
+constexpr std::uint64_t kBusyEntries = 100;             // since the last look
+
+}  // namespace
+
+Searcher::Searcher(const StateFile& file, const ApplyProgress& progress, Ports ports)
+    : file_(file),
+      progress_(progress),
+      ports_(std::move(ports)),
+      queue_("searches", kWaitingSearches),
+      index_(file.path_of(kSearchFile)),
+      thread_([this](const std::stop_token& stop) { run(stop); }) {}
+
+void Searcher::submit(Search search) {
+  if (!queue_.try_push(std::move(search))) {
+    // NOLINTNEXTLINE(bugprone-use-after-move): a full queue leaves it untouched
+    search.done(std::unexpected(base::refused(base::Code::resource_exhausted, "OVERLOADED",
+                                              "Too many searches wait at this node. Try again.")));
+  }
+}
+
+void Searcher::stop() {
+  queue_.close();
+  thread_ = {};
+  for (Search& search : queue_.pop_all()) {
+    search.done(
+        std::unexpected(base::refused(base::NodeTrouble::shutting_down, "This node is shutting down.")));
+  }
+}
+
+void Searcher::run(const std::stop_token& stop) {
+  name_this_thread("search");
+  using Clock = std::chrono::steady_clock;
+  auto next_look = Clock::now() + kIndexLook;
+  std::uint64_t applied_at_look = 0;
+  bool has_work = false;
+  bool is_missed = false;  // somebody was told that it is incomplete
+  while (!stop.stop_requested()) {
+    for (Search& search : queue_.pop_all_until(has_work ? Clock::now() : next_look)) {
+      search.deadline = stop.stop_requested() ? Deadline() : search.deadline;
+      auto found = answer(search);
+      is_missed = is_missed || (found && !found->is_complete);
+      search.done(std::move(found));
+    }
+    if (Clock::now() >= next_look) {
+      next_look = Clock::now() + kIndexLook;
+      const std::uint64_t applied = progress_.applied;
+      const bool is_busy = applied > std::exchange(applied_at_look, applied) + kBusyEntries;
+      has_work = (is_missed || !is_busy) && (progress_.committed != complete_at_ || !index_.has_file());
+      if (!has_work) {
+        reader_.reset();  // it would keep a file that was replaced
+      }
+    }
+    if (has_work) {
+      const auto progress = step();
+      has_work = progress && *progress != Progress::complete && ports_.has_space();
+      is_missed = is_missed && has_work;
+      if (!progress && !is_state_broken(progress.error())) {
+        spdlog::warn("{}", progress.error().message);
+        next_look = Clock::now() + kRestAfterFailure;
+      }
+    }
+  }
+}
+
+base::Result<void> Searcher::begin_snapshot() {
+  const std::uint64_t committed = progress_.committed;
+  if (committed == 0) {
+    return std::unexpected(chat::state_unreadable("it is empty"));
+  }
+  if (const std::uint64_t newest = file_.opening(); std::exchange(opening_, newest) != newest || !reader_) {
+    reader_.reset();
+    auto opened = chat::Reader::open(file_.options());
+    if (!opened) {
+      return std::unexpected(chat::state_unreadable(opened.error().what));
+    }
+    reader_ = *std::move(opened);
+  }
+  if (!reader_->begin() || reader_->cluster_id() != ports_.cluster_id() ||
+      reader_->applied().value() < committed) {
+    reader_.reset();
+    return std::unexpected(chat::state_unreadable("it is being made again"));
+  }
+  return {};
+}
+
+base::Result<Searcher::Progress> Searcher::step() {
+  if (!ports_.has_space()) {
+    return Progress::behind;
+  }
+  if (const auto begun = begin_snapshot(); !begun) {
+    return std::unexpected(begun.error());
+  }
+  auto progress = index_.follow(*reader_);
+  complete_at_ = progress == Progress::complete ? reader_->applied().value() : 0;
+  reader_->end();
+  return progress;
+}
+
+base::Result<Found> Searcher::answer(const Search& search) {
+  const auto began = std::chrono::steady_clock::now();
+  if (began >= search.deadline) {
+    return std::unexpected(base::refused(base::Code::deadline_exceeded, "DEADLINE_EXCEEDED",
+                                         "The search was not answered in time."));
+  }
+  auto progress = step();
+  progress = progress ? progress : step();  // a damaged file is gone by now
+  while (progress == Progress::behind && ports_.has_space() &&
+         std::chrono::steady_clock::now() < began + kCatchUpTime) {
+    progress = step();
+  }
+  if (const auto begun = progress ? begin_snapshot() : std::unexpected(progress.error()); !begun) {
+    return std::unexpected(begun.error());
+  }
+  const auto caller = reader_->session(search.session);  // rule 4
+  auto hits = caller && *caller ? index_.find(*reader_, (*caller)->account, search.query, search.page)
+                                : std::unexpected(caller ? chat::session_ended() : caller.error());
+  reader_->end();
+  if (!hits) {
+    return std::unexpected(hits.error());
+  }
+  return Found{*std::move(hits), *progress != Progress::behind, reader_->applied()};
+}
+
+}  // namespace parley::node

@@ -1,0 +1,68 @@
+// people, me.
+#include <fmt/format.h>
+
+#include <memory>
+
+#include "parley/app.h"
+#include "parley/errand.h"
+#include "parley/event_lines.h"
+#include "parley/input.h"
+#include "parley/terminal_text.h"
+#include "parley/values.h"
+
+namespace parley::cli {
+namespace {
+
+struct PeopleWords {
+  std::optional<std::string> name;
+  std::optional<std::string> about;
+  std::string request_id;
+};
+
+ExitCode find_people(Errand& errand, const PeopleWords& typed) {
+  v1::FindPeopleRequest request;
+  request.set_query(typed.name.value_or(""));
+  return errand.list(request, &v1::FindPeopleResponse::profiles, profile_line);
+}
+
+ExitCode me(Errand& errand, const PeopleWords& typed) {
+  if (!typed.name && !typed.about) {
+    v1::GetProfilesRequest request;
+    request.add_account_ids(errand.session().profile().account_id);
+    return errand.list(request, &v1::GetProfilesResponse::profiles, profile_line);
+  }
+  v1::SetProfileRequest request;
+  if (typed.name) {
+    request.set_display_name(*typed.name);
+  }
+  if (typed.about) {
+    request.set_about(*typed.about);
+  }
+  request.set_request_id(typed.request_id);
+  return errand.write<v1::SetProfileResponse>(request, "saved");
+}
+
+}  // namespace
+
+void add_people_commands(Command& program) {
+  const auto typed = std::make_shared<PeopleWords>();
+  Command& finding = add_command(program, "people", "Find people by either name, and see who is online",
+                                 "parley people 'anna sch'");
+  finding.arguments = {{.name = "PART",
+                        .arity = Arity::optional,
+                        .about = "Of a name (default: everybody)",
+                        .take = line_into(typed->name)}};
+  finding.run = as_errand(typed, find_people);
+  Command& own = add_command(program, "me", "Show or set how others see you",
+                             "parley me --name 'Anna Schmidt' --about Accounting");
+  own.options = {
+      {.name = "--name",
+       .value = "TEXT",
+       .about = "Shown beside your account's name",
+       .take = line_into(typed->name)},
+      {.name = "--about", .value = "TEXT", .about = "A line about you", .take = line_into(typed->about)}};
+  add_request_id(own, typed->request_id);
+  own.run = as_errand(typed, me);
+}
+
+}  // namespace parley::cli

@@ -1,0 +1,243 @@
+// Seeded life in rooms against a model of lists: what is allowed, who is told, what each one sees and counts.
+#include <gmock/gmock.h>
+
+#include <map>
+#include <random>
+#include <set>
+
+#include "tests/chat/chat_world.h"
+
+namespace parley::chat {
+namespace {
+
+class RoomLife {
+ public:
+  explicit RoomLife(std::uint64_t seed) : random_(seed) {
+    world_.create("admin");
+    for (const char* name : {"ann", "bob", "cy", "di"}) {
+      users_.push_back(world_.create(name));
+    }
+  }
+
+  void step() {
+    const testing::User& user = users_[pick(users_.size())];
+    if (rooms_.empty() || pick(60) == 0) {
+      create(user);
+      return;
+    }
+    Place& room = rooms_[pick(rooms_.size())];
+    constexpr std::array kActs = {&RoomLife::say,        &RoomLife::say, &RoomLife::change, &RoomLife::change,
+                                  &RoomLife::come_or_go, &RoomLife::add, &RoomLife::mark};
+    (this->*kActs.at(pick(kActs.size())))(user, room);
+    if (pick(100) == 0) {
+      world_.crash_and_open();
+      world_.replay();
+    }
+  }
+
+  void compare() {
+    for (const testing::User& user : users_) {
+      std::ranges::for_each(rooms_, [&](const Place& room) { compare(user, room); });
+      std::vector<Position> wanted;  // of the rooms that it has not left since
+      for (const Place& room : rooms_) {
+        if (room.seats.contains(user.id)) {
+          std::ranges::copy(room.seats.at(user.id).told, std::back_inserter(wanted));
+        }
+      }
+      std::ranges::sort(wanted);
+      Reader& reader = world_.read();
+      EXPECT_EQ(of_messages(**reader.events_after(user.id, {}, 10'000), user), wanted);
+      EXPECT_EQ(of_messages((*reader.events_between({}, reader.applied(), 1'000))->events, user), wanted);
+      EXPECT_EQ(of_messages(world_.events, user), told_[user.id]);
+    }
+    EXPECT_EQ(world_.machine().recount_some(100'000), Recount::agrees);
+  }
+
+ private:
+  using Reactions = std::set<std::pair<std::string, AccountId>>;
+  struct Said {
+    MessageId id;
+    AccountId sender;
+    AccountId mentioned;
+    std::string body;  // empty: retracted
+    Reactions reactions;
+  };
+  struct Chair {
+    MessageId since;
+    MessageId read;
+    std::vector<Position> told;
+  };
+  struct Place {
+    RoomId id;
+    bool is_closed = false;
+    bool hides_past = false;
+    std::map<AccountId, Chair> seats;
+    std::vector<Said> said;
+
+    [[nodiscard]] bool shows(const Said& one, AccountId to) const {
+      return seats.contains(to) && (!hides_past || one.id > seats.at(to).since);
+    }
+    [[nodiscard]] bool is_owner(AccountId account) const {
+      return !seats.empty() && std::ranges::min_element(seats, {}, [](const auto& seat) {
+                                 return seat.second.since;
+                               })->first == account;
+    }
+  };
+
+  std::size_t pick(std::size_t below) { return random_() % below; }
+  [[nodiscard]] MessageId now() const { return MessageId(decided_at_.value()); }
+  // Each is asked twice, as after a lost reply.
+  bool expect(const CommandResult& result, bool is_allowed) {
+    decided_at_ = result.position;
+    EXPECT_EQ(result.verdict == Verdict::done, is_allowed) << "at " << decided_at_.value();
+    CommandResult again = world_.apply_again(decided_at_.value());
+    again.is_retry = false;
+    EXPECT_EQ(again, result);
+    return is_allowed;
+  }
+  void tell(Place& room, const Said& about) {
+    for (auto& [account, chair] : room.seats) {
+      if (room.shows(about, account)) {
+        chair.told.push_back(decided_at_);
+        told_[account].push_back(decided_at_);
+      }
+    }
+  }
+  static std::vector<Position> of_messages(const std::vector<SharedEvent>& events,
+                                           const testing::User& user) {
+    std::vector<Position> positions;
+    for (const SharedEvent& event : events) {
+      if (event->is_for(user.id) && (std::holds_alternative<MessageSent>(event->what) ||
+                                     std::holds_alternative<MessageChanged>(event->what))) {
+        positions.push_back(event->position);
+      }
+    }
+    return positions;
+  }
+
+  void create(const testing::User& user) {
+    const std::string name = std::to_string(rooms_.size());
+    Place& room = rooms_.emplace_back(RoomId(world_.position().value() + 1), pick(3) == 0, pick(3) == 0);
+    expect(world_.act<CreateRoom>(user, FoldedName{name, name}, "", room.is_closed, room.hides_past), true);
+    room.seats[user.id] = {now(), now()};
+  }
+  void say(const testing::User& user, Place& room) {
+    const testing::User& named = users_[pick(users_.size())];
+    if (expect(world_.say(user, room.id, "@" + named.name,
+                          room.said.empty() ? MessageId() : room.said.back().id),
+               room.seats.contains(user.id))) {
+      tell(room, room.said.emplace_back(now(), user.id, named.id, "@" + named.name));
+    }
+  }
+  void change(const testing::User& user, Place& room) {
+    if (room.said.empty()) {
+      return;
+    }
+    Said& said = room.said[pick(room.said.size())];
+    const auto how = static_cast<MessageChange>(1 + pick(4));
+    const std::string text = how == MessageChange::retract ? "" : std::to_string(pick(2));
+    const bool may =
+        how >= MessageChange::react || said.sender == user.id || (text.empty() && room.is_owner(user.id));
+    if (!expect(world_.act<ChangeMessage>(user, said.id, how, text),
+                may && room.shows(said, user.id) && !said.body.empty())) {
+      return;
+    }
+    const Said before = said;
+    if (how == MessageChange::react) {
+      said.reactions.emplace(text, user.id);
+    } else if (how == MessageChange::unreact) {
+      said.reactions.erase({text, user.id});
+    } else {
+      said.body = text;
+      said.reactions = text.empty() ? Reactions() : said.reactions;
+    }
+    if (said.body != before.body || said.reactions != before.reactions) {
+      tell(room, said);
+    }
+  }
+  void come_or_go(const testing::User& user, Place& room) {
+    const bool joins = pick(3) != 0;
+    if (expect(world_.act<JoinOrLeave>(user, room.id, joins),
+               !room.is_closed || room.seats.contains(user.id))) {
+      seat(room, user.id, joins);
+    }
+  }
+  void add(const testing::User& user, Place& room) {
+    const AccountId other = users_[pick(users_.size())].id;
+    const bool adds = pick(4) != 0;
+    const bool may = adds && !room.is_closed ? room.seats.contains(user.id)
+                                             : room.is_owner(user.id) && (adds || room.seats.contains(other));
+    if (expect(world_.act<ChangeMembers>(user, room.id, adds ? MemberChange::add : MemberChange::remove,
+                                         std::vector{other}),
+               may)) {
+      seat(room, other, adds);
+    }
+  }
+  void seat(Place& room, AccountId account, bool is_in) {
+    if (is_in) {
+      room.seats.try_emplace(account, now(), now());
+    } else {
+      room.seats.erase(account);
+    }
+  }
+  void mark(const testing::User& user, Place& room) {
+    const MessageId up_to(1 + pick(world_.position().value() + 50));
+    if (expect(world_.act<SetSeat>(user, room.id, up_to), room.seats.contains(user.id))) {
+      room.seats[user.id].read = std::clamp(up_to, room.seats[user.id].read, now());
+    }
+  }
+
+  void compare(const testing::User& user, const Place& room) {
+    const auto view = world_.read().room(user.id, room.id, {});
+    const auto page = world_.read().messages(user.id, {.conversation = room.id, .page = {.page_size = 500}});
+    ASSERT_EQ(page.has_value(), room.seats.contains(user.id));
+    ASSERT_EQ(view.has_value(), page || !room.is_closed);
+    if (!page) {
+      return;
+    }
+    std::vector<std::pair<std::string, Reactions>> wanted;
+    std::pair<std::uint32_t, std::uint32_t> counts;
+    for (const Said& said : room.said) {
+      if (room.shows(said, user.id)) {
+        wanted.emplace_back(said.body.empty() ? "(message deleted)" : said.body, said.reactions);
+      }
+      if (said.id > room.seats.at(user.id).read && said.sender != user.id) {
+        counts = {counts.first + 1, counts.second + (said.mentioned == user.id ? 1 : 0)};
+      }
+    }
+    decltype(wanted) shown;
+    for (const Message& message : page->items) {
+      Reactions& reactions = shown.emplace_back(message.body, Reactions()).second;
+      for (const Reaction& one : message.details ? message.details->reactions : std::vector<Reaction>()) {
+        std::ranges::for_each(one.accounts,
+                              [&](AccountId account) { reactions.emplace(one.emoji, account); });
+      }
+    }
+    EXPECT_EQ(shown, wanted);
+    EXPECT_EQ(std::pair(view->unread_count, view->mention_count), counts);
+    EXPECT_EQ(view->room.member_count, room.seats.size());
+  }
+
+  testing::World world_;
+  std::mt19937_64 random_;
+  std::vector<testing::User> users_;
+  std::vector<Place> rooms_;
+  std::map<AccountId, std::vector<Position>> told_;
+  Position decided_at_;
+};
+
+TEST(ModelCheck, SeededLifeInRooms) {
+  for (std::uint64_t seed = 1; seed <= 10 && !HasFailure(); ++seed) {
+    SCOPED_TRACE("seed " + std::to_string(seed));
+    RoomLife life(seed);
+    for (int step = 1; step <= 400 && !HasFailure(); ++step) {
+      life.step();
+      if (step % 100 == 0) {
+        life.compare();
+      }
+    }
+  }
+}
+
+}  // namespace
+}  // namespace parley::chat
