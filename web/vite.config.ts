@@ -23,18 +23,31 @@ function listFilesInServiceWorker(): Plugin {
   };
 }
 
+// The page speaks binary protobuf. Connect chooses the format at run time, so its JSON codec (6 KB with gzip) would be carried unused.
+function leaveOutProtobufJson(): Plugin {
+  return {
+    name: 'leave-out-protobuf-json',
+    apply: 'build',
+    transform(code, id) {
+      if (!/@bufbuild\/protobuf\/dist\/esm\/(?:from|to)-json\.js$/u.test(id)) return null;
+      return (code.match(/^export function \w+/gmu) ?? []).map((head) => `${head}() { throw new Error('built without protobuf JSON'); }`).join('\n');
+    },
+  };
+}
+
 // `npm run dev` shows the page from its sources and passes calls on to this node.
 const node = process.env['PARLEY_NODE'] ?? 'http://127.0.0.1:8080';
 
 export default defineConfig({
   base: './', // a proxy may serve the page under a path
-  plugins: [listFilesInServiceWorker()],
+  plugins: [listFilesInServiceWorker(), leaveOutProtobufJson()],
   esbuild: { jsx: 'automatic', jsxImportSource: 'preact' },
   server: { proxy: { '^/parley\\.v1\\.': { target: node, changeOrigin: true } } },
   build: {
     outDir: '../build/web/dist',
     emptyOutDir: true,
     target: 'es2022',
+    minify: 'terser',
     assetsInlineLimit: 0,
     cssCodeSplit: false,
     modulePreload: false,

@@ -6,7 +6,7 @@ import { createConnectTransport as createWebTransport, createGrpcWebTransport } 
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 
 import { RequestIds } from '../src/api/request_ids';
-import { AccountService, ClusterService, ErrorInfoSchema, MessageService, Outcome, Role, type ErrorInfo } from '../src/gen/parley/v1/api_pb';
+import { AccountService, ClusterService, ErrorInfoSchema, MemberChange, MessageService, Outcome, Registration, Role, RoomService, type ErrorInfo } from '../src/gen/parley/v1/api_pb';
 import { RealCluster } from './cluster';
 
 let cluster: RealCluster;
@@ -17,6 +17,7 @@ afterAll(async () => { await cluster.stop(); });
 interface Clients {
   accounts: Client<typeof AccountService>;
   messages: Client<typeof MessageService>;
+  rooms: Client<typeof RoomService>;
   cluster: Client<typeof ClusterService>;
 }
 
@@ -39,7 +40,7 @@ function clients(kind: keyof typeof kinds, at: number, token = '', called?: Set<
     return next(request);
   };
   const transport = kinds[kind](cluster.node(at).origin, [authorize]);
-  return { accounts: createClient(AccountService, transport), messages: createClient(MessageService, transport), cluster: createClient(ClusterService, transport) };
+  return { accounts: createClient(AccountService, transport), messages: createClient(MessageService, transport), rooms: createClient(RoomService, transport), cluster: createClient(ClusterService, transport) };
 }
 
 let names = 0;
@@ -72,6 +73,42 @@ async function nextOf<T>(events: AsyncIterator<T>, wanted: (each: T) => boolean)
 async function first<T>(stream: AsyncIterable<T>, wanted: (each: T) => boolean): Promise<T> {
   for await (const each of stream) if (wanted(each)) return each;
   throw new Error('the stream ended');
+}
+
+async function callAccess(nobody: Clients, { accounts }: Clients): Promise<void> {
+  expect((await nobody.accounts.getRegistration({})).registration).toBe(Registration.OPEN);
+  const code = '0'.repeat(32);
+  expect((await errorOf(nobody.accounts.getLink({ code }))).info?.reason).toBe('LINK_NOT_FOUND');
+  expect((await errorOf(nobody.accounts.resetPassword({ code, newPassword: 'another one', requestId: ids.make() }))).info?.reason).toBe('LINK_NOT_FOUND');
+  await accounts.endSessions({ requestId: ids.make() });
+  expect((await accounts.listSessions({})).sessions).toMatchObject([{ current: true }]);
+}
+
+async function callRooms(guest: Clients, { accounts, rooms, messages }: Clients, guestId: bigint): Promise<void> {
+  const displayName = `Zoë ${newName()}`;
+  await guest.accounts.setProfile({ displayName, requestId: ids.make() });
+  expect((await accounts.getProfiles({ accountIds: [guestId] })).profiles).toMatchObject([{ displayName }]);
+  expect((await accounts.findPeople({ query: displayName })).profiles).toMatchObject([{ accountId: guestId }]);
+
+  const { roomId } = await rooms.createRoom({ name: newName(), requestId: ids.make() });
+  await rooms.updateRoom({ roomId, topic: 'plans', requestId: ids.make() });
+  await guest.rooms.joinRoom({ roomId, requestId: ids.make() });
+  await rooms.changeMembers({ roomId, change: MemberChange.MAKE_OWNER, accountIds: [guestId], requestId: ids.make() });
+  expect((await rooms.listMembers({ roomId })).members).toMatchObject([{ owner: true }, { owner: true }]);
+
+  const { position: messageId } = await messages.sendMessage({ roomId, body: 'May', requestId: ids.make() });
+  await messages.editMessage({ messageId, body: 'June', requestId: ids.make() });
+  await messages.react({ messageId, emoji: '👍', requestId: ids.make() });
+  await messages.pinMessage({ messageId, requestId: ids.make() });
+  await guest.rooms.markRoomRead({ roomId, requestId: ids.make() });
+  expect(await messages.getMessage({ messageId })).toMatchObject({ message: { details: { pinned: true, reactions: [{ mine: true }] } }, earlier: [{ body: 'May' }], readByCount: 1 });
+  await expect.poll(async () => (await messages.searchMessages({ query: 'june' })).hits, { timeout: 20_000 }).toHaveLength(1);
+  await messages.retractMessage({ messageId, requestId: ids.make() });
+
+  await rooms.muteRoom({ roomId, muted: true, requestId: ids.make() });
+  await guest.rooms.leaveRoom({ roomId, requestId: ids.make() });
+  expect((await rooms.getRoom({ roomId })).room).toMatchObject({ topic: 'plans', memberCount: 1, seat: { muted: true } });
+  expect((await guest.rooms.listRooms({ joinedOnly: true })).rooms).toEqual([]);
 }
 
 describe.each(Object.keys(kinds) as (keyof typeof kinds)[])('%s', (kind) => {
@@ -149,6 +186,9 @@ describe.each(Object.keys(kinds) as (keyof typeof kinds)[])('%s', (kind) => {
       expect((await errorOf(call())).code).toBe(Code.PermissionDenied);
     }
 
+    await callAccess(nobody, b);
+    await callRooms(a, b, created.account!.id);
+
     await a.accounts.changePassword({ password: 'a password', newPassword: 'another one', requestId: ids.make() });
     expect((await errorOf(other.accounts.getAccount({ name: bob }))).info?.reason).toBe('SESSION_ENDED');
     await b.accounts.logOut({ requestId: ids.make() });
@@ -156,7 +196,7 @@ describe.each(Object.keys(kinds) as (keyof typeof kinds)[])('%s', (kind) => {
     await a.accounts.deleteAccount({ password: 'another one', requestId: ids.make() });
     expect((await errorOf(nobody.accounts.logIn({ name: alice, password: 'another one' }))).info?.reason).toBe('WRONG_NAME_OR_PASSWORD');
 
-    const all = [AccountService, MessageService, ClusterService].flatMap((service) => service.methods.map((method) => `${service.typeName}/${method.name}`));
+    const all = [AccountService, MessageService, RoomService, ClusterService].flatMap((service) => service.methods.map((method) => `${service.typeName}/${method.name}`));
     expect([...called].sort()).toEqual(all.sort());
   });
 

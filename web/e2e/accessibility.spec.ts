@@ -45,7 +45,8 @@ for (const { colorScheme, viewport } of [
     await chat.expectCommitted('an answer');
     await look('a conversation');
     await chat.messages.first().hover();
-    await chat.messages.first().getByRole('button', { name: 'Delete' }).click();
+    await chat.messages.first().getByRole('button', { name: 'More' }).click();
+    await page.getByRole('button', { name: 'Delete for you' }).click();
     await expect(page.getByRole('dialog', { name: 'Delete this message?' })).toBeVisible();
     await look('asked before a deletion');
     await page.keyboard.press('Escape');

@@ -14,6 +14,7 @@ test('an account is created, left and entered again', async ({ open, consoles })
 
   const settings = await chat.openSettings();
   await expect(settings.getByText(name)).toBeVisible();
+  await expect(settings.getByText('This device')).toBeVisible();
   await settings.getByRole('button', { name: 'Log out' }).click();
   await expect(chat.door).toBeVisible();
 

@@ -81,3 +81,27 @@ test('the focus can be seen wherever it goes, and everything can be reached', as
   expect([...reached].some((name) => name.startsWith('Find people'))).toBe(true);
   expect([...reached].some((name) => name.startsWith(ben.name))).toBe(true);
 });
+
+test('a room is joined by keys, and the arrows walk on from a link', async ({ open, person }) => {
+  const [ann, ben] = [await person('ann'), await person('ben')];
+  await ben.makeRoom('leads', [ann], { byInvitation: true });
+  const roomId = await ben.makeRoom('garden', [await person('cleo')]);
+  await ben.post(roomId, 'see https://example.org');
+  await ben.post(roomId, 'and then?');
+  const chat = await open({ as: ann });
+  const { keyboard } = chat.page;
+  await expect(chat.room('leads')).toHaveAccessibleName(/private/);
+  await keyboard.press('Control+k');
+  await chat.palette.getByRole('combobox').fill('garden');
+  await expect(chat.palette.getByRole('option').first()).toContainText('garden');
+  await keyboard.press('Enter');
+  await expect(chat.page.getByRole('heading', { name: 'You are not in this room' })).toBeFocused();
+  await keyboard.press('Tab');
+  await keyboard.press('Enter');
+  await expect(chat.messages).toHaveCount(2);
+  await expect(chat.composer).toBeFocused();
+  await keyboard.press('Shift+Tab');
+  await expect(chat.messages.getByRole('link')).toBeFocused();
+  await keyboard.press('ArrowDown');
+  await expect(chat.messages.last()).toBeFocused();
+});

@@ -79,8 +79,30 @@ test('at one https address the page has all abilities, and keeps everything when
   await chat.messages.first().hover();
   await chat.messages.first().getByRole('button', { name: 'Copy text' }).click();
   await expect.poll(() => page.evaluate(() => navigator.clipboard.readText())).toBe('before');
-  // Rejects where the browser does not allow this origin to notify.
-  await page.evaluate(async () => { await (await navigator.serviceWorker.ready).showNotification('allowed'); });
+
+  await test.step('a message notifies, a click leads to it, and reading closes it', async () => {
+    const shown = (): Promise<string[]> => page.evaluate(async () => (await (await navigator.serviceWorker.ready).getNotifications()).map(({ title, body }) => `${title}: ${body}`));
+    const ben = new ChatPage(await browser.newPage(), origin);
+    await ben.visit();
+    await ben.register('ben');
+    await ben.expectLive();
+    await ben.visit('#/with/ann');
+    // To a driven browser every tab is in front.
+    await page.evaluate(() => { document.hasFocus = () => false; });
+    const notify = async (body: string): Promise<void> => {
+      await ben.send(body);
+      await expect.poll(shown).toEqual([`ben: ${body}`]);
+    };
+    await notify('lunch?');
+    await notify('at noon');
+    await context.serviceWorkers()[0]!.evaluate(`registration.getNotifications().then(([notification]) => dispatchEvent(new NotificationEvent('notificationclick', { notification })))`);
+    await expect(chat.log('ben')).toBeVisible();
+    await notify('or later');
+    await page.evaluate(() => { document.hasFocus = () => true; dispatchEvent(new Event('focus')); });
+    await expect.poll(shown).toEqual([]);
+    await ben.page.close();
+    await chat.row('ann').click();
+  });
 
   expect(nodes.get(served?.ipAddress ?? '')?.kill('SIGKILL')).toBe(true);
   await chat.send('meanwhile');

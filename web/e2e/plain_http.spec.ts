@@ -27,4 +27,5 @@ test('eight tabs of one host all hear and send, also while each watches the clus
   for (const tab of tabs) await expect(tab.message('to every tab')).toHaveCount(1);
   await tabs.at(-1)!.send('from the last');
   for (const tab of tabs) await tab.expectCommitted('from the last');
+  await expect(await first!.openSettings()).toContainText('only at an https address');
 });

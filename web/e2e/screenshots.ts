@@ -4,6 +4,7 @@ import { fileURLToPath } from 'node:url';
 
 import type { Page } from '@playwright/test';
 
+import { MessageService } from '../src/gen/parley/v1/api_pb';
 import { Api } from './support/api';
 import type { ChatPage } from './support/chat_page';
 import { expect, test } from './support/test';
@@ -13,7 +14,7 @@ test.use({ clusterOptions: { nodes: 5, proxied: false } });
 
 const folder = fileURLToPath(new URL('../../docs/images/', import.meta.url));
 const kMost_bytes = 200_000;
-const kSize = { width: 1280, height: 800 };
+const kSize = { width: 1280, height: 860 };
 
 async function picture(page: Page, name: string): Promise<void> {
   mkdirSync(folder, { recursive: true });
@@ -30,14 +31,20 @@ interface People {
 }
 
 async function talk({ lena, marta, jonas, kofi }: People): Promise<void> {
-  await marta.send(lena.name, 'The new machine is in the rack. It runs node five now.');
-  await lena.send(marta.name, 'Nice. Did anybody notice?');
-  await marta.send(lena.name, 'Nobody. It was away for an hour and caught up in four seconds.');
-  await lena.send(marta.name, 'Then let us pull the plug of the leader while we talk. That is what it is for: https://raft.github.io/');
-  await marta.send(lena.name, 'Done. Are you still there?');
-  const all = await lena.conversation(marta.name);
-  await marta.markRead(all.filter((message) => message.senderId === lena.id).map((message) => message.id));
-  await lena.markRead(all.filter((message) => message.senderId === marta.id).map((message) => message.id));
+  await Promise.all([lena.describe('Lena Fischer'), marta.describe('Marta Kowalska'), jonas.describe('Jonas Berg'), kofi.describe('Kofi Mensah')]);
+  const others = [lena, jonas, kofi];
+  const general = await marta.makeRoom('general', others);
+  await jonas.post(general, 'Cake in the kitchen at three');
+  await kofi.post(general, '@lena is the demo on Friday?');
+  await kofi.post(await marta.makeRoom('design', others), 'The new icons are ready');
+  await lena.post(await marta.makeRoom('hiring', [lena], { byInvitation: true }), 'Two interviews next week');
+  const room = await marta.makeRoom('operations', others, { topic: 'Machines, releases and who is on call' });
+  const news = await marta.post(room, 'The new machine is in the rack. It runs **node five** now.');
+  for (const [who, emoji] of [[lena, '🎉'], [jonas, '🎉'], [kofi, '🚀']] as const) await who.client(MessageService).react({ messageId: news, emoji });
+  const plan = await jonas.post(room, 'The drill for today:\n1. Pull the plug of the leader\n2. Keep talking');
+  await jonas.client(MessageService).pinMessage({ messageId: plan });
+  await lena.post(room, 'Go ahead. That is what it is for.');
+  await kofi.post(room, 'The plug is out. @lena are you still there?', plan);
   await jonas.send(lena.name, 'Minutes of Tuesday are in the folder');
   await kofi.send(lena.name, 'Can you look at the invoice?');
   await kofi.send(lena.name, 'The second page, I think');
@@ -53,24 +60,23 @@ test('screenshots', async ({ cluster, open }) => {
   const people: People = { lena: await register('lena'), marta: await register('marta'), jonas: await register('jonas'), kofi: await register('kofi') };
   await talk(people);
   const own = await cluster.follower();
-  const marta = await open({ as: people.marta, node: await cluster.follower([own]) });
-  const chat = await open({ as: people.lena, node: own, viewport: kSize, colorScheme: 'light', reducedMotion: 'reduce' });
+  // To be seen as online.
+  await open({ as: people.marta, node: await cluster.follower([own]) });
+  const chat = await open({ as: people.lena, node: own, permissions: ['notifications'], viewport: kSize, colorScheme: 'light', reducedMotion: 'reduce' });
   const { page } = chat;
-  await chat.row('marta').click();
-  await marta.open('lena');
-  await goOn(chat, 'Still here. Not a single message is missing, and this one is on three disks.');
-  await chat.expectMark('Still here. Not a single message is missing, and this one is on three disks.', 'Read');
-  await marta.page.context().close();
-  await goOn(chat, 'I go and tell the others.');
+  await chat.room('operations').click();
+  await goOn(chat, 'Still here, and nothing is missing.');
   await page.mouse.move(0, 0);
   await picture(page, 'page-light');
   await page.emulateMedia({ colorScheme: 'dark', reducedMotion: 'reduce' });
   await picture(page, 'page-dark');
 
-  const phone = await open({ as: people.lena, node: own, viewport: { width: 390, height: 760 }, colorScheme: 'light', hasTouch: true, isMobile: true, deviceScaleFactor: 1.5, reducedMotion: 'reduce' });
+  const phone = await open({ as: people.lena, node: own, permissions: ['notifications'], viewport: { width: 390, height: 760 }, colorScheme: 'light', hasTouch: true, isMobile: true, deviceScaleFactor: 1.5, reducedMotion: 'reduce' });
+  await phone.page.mouse.move(0, 0);
+  await expect(phone.row('Kofi Mensah')).toBeVisible();
   await picture(phone.page, 'page-phone-list');
-  await phone.row('marta').click();
-  await expect(phone.message('I go and tell the others.')).toBeInViewport();
+  await phone.room('operations').click();
+  await expect(phone.message('Still here, and nothing is missing.')).toBeInViewport();
   await picture(phone.page, 'page-phone');
   await phone.page.context().close();
 

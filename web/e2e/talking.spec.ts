@@ -50,7 +50,7 @@ test('two browsers talk through two different nodes, live, with no polling', asy
     // again, a write with its request_id, and looks for a node that is better.
     const all = (wanted: string): Request[] => asked.filter((request) => methodOf(request) === wanted);
     const writes = (wanted: string): number => new Set(all(wanted).map((request) => request.postDataBuffer()?.toString('latin1'))).size;
-    const expected = ['MarkRead', 'GetUnreadCounts', 'SendMessage', 'GetStatus', 'Watch'];
+    const expected = ['MarkRead', 'GetUnreadCounts', 'SendMessage', 'GetStatus', 'Watch', 'GetProfiles']; // the last for presence, which no event tells of
     expect(asked.map(methodOf).filter((method) => !expected.includes(method))).toEqual([]);
     expect(writes('SendMessage')).toBe(1);
     expect(writes('MarkRead')).toBeLessThanOrEqual(lines.length);
@@ -234,7 +234,9 @@ test('two tabs of one account agree, on one stream', async ({ open, person }) =>
   const third = new ChatPage(await second.page.context().newPage(), first.origin);
   await third.visit();
   await third.expectLive();
-  await (await third.openSettings()).getByRole('button', { name: 'Log out' }).click();
+  const settings = await third.openSettings();
+  await expect(settings.getByText('This device')).toBeVisible(); // else that call may be refused, which the browser prints
+  await settings.getByRole('button', { name: 'Log out' }).click();
   await expect(third.door).toBeVisible();
   await expect(second.door).toBeVisible();
 });

@@ -1,4 +1,5 @@
 // What people write is only ever text.
+import { audit } from './support/axe';
 import { expect, test } from './support/test';
 
 const kHostile = [
@@ -37,6 +38,21 @@ test('links: only http, https and mailto, and they give nothing away', async ({ 
     await expect(link).toHaveAttribute('target', '_blank');
   }
   await expect(chat.messages.nth(1).getByRole('link')).toHaveCount(0);
+});
+
+test('Markdown is drawn, and a long text unfolds where the reader is', async ({ open, person }) => {
+  const ann = await person('ann');
+  await ann.send(ann.name, '*So* **far** `good`: [the plan](https://example.org/plan)\n> asked\n- one\n- two\n```\n  <b>*x*</b>\n```');
+  await ann.send(ann.name, 'line\n'.repeat(80));
+  const chat = await open({ as: ann });
+  await chat.row(ann.name).click();
+  await expect(chat.messages.locator('em, strong, code, a, blockquote, li, pre')).toHaveText(['So', 'far', 'good', 'the plan (example.org)', 'asked', 'one', 'two', '<b>*x*</b>']);
+  expect(await audit(chat.page)).toEqual([]);
+  await chat.page.getByRole('button', { name: 'Show more' }).click();
+  await expect(chat.page.locator('.to-newest')).toBeVisible();
+  await expect(chat.messages.first()).toBeInViewport();
+  await chat.page.getByRole('button', { name: 'Show less' }).click();
+  await expect(chat.messages.last()).toBeInViewport({ ratio: 1 });
 });
 
 test('the largest message goes through, a larger one is told before it is sent', async ({ open, person }) => {

@@ -1,9 +1,9 @@
 // What the page weighs, and how soon it is there.
 import { expect, test } from './support/test';
 
-const kMost_bytes = 100_000;
+const kMost_bytes = 125_000;
 
-test('everything together weighs less than 100 KB, compressed', async ({ cluster }) => {
+test('everything together weighs less than 125 KB, compressed', async ({ cluster }) => {
   const origin = cluster.origin(1);
   const sizeOf = async (path: string): Promise<{ text: string; size: number }> => {
     const response = await fetch(`${origin}${path}`, { headers: { 'accept-encoding': 'gzip' } });

@@ -1,5 +1,6 @@
 // The service worker: keeps the page itself, so that a reload works while the node that served it is dead or the
 // machine is offline. Network first, what was kept as a fallback. It never touches a call of the API.
+// Clicks on notifications arrive here, too.
 /// <reference lib="webworker" />
 export {};
 declare const self: ServiceWorkerGlobalScope;
@@ -81,4 +82,17 @@ self.addEventListener('fetch', (event) => {
   if (request.method !== 'GET' || url.origin !== self.location.origin) return;
   if (request.mode === 'navigate' && url.pathname === kRoot) event.respondWith(answerDocument(request));
   else if (url.pathname.startsWith(kAssets) || kFiles.has(url.pathname)) event.respondWith(answerAsset(request));
+});
+
+// In the tab that was last in front, or in a new one.
+async function openConversation(address: string): Promise<void> {
+  const tabs = await self.clients.matchAll({ type: 'window', includeUncontrolled: true });
+  const tab = tabs.find(({ url }) => new URL(url).pathname === kRoot);
+  tab?.postMessage(new URL(address).hash);
+  await (tab ? tab.focus() : self.clients.openWindow(address));
+}
+
+self.addEventListener('notificationclick', (event) => {
+  event.notification.close();
+  event.waitUntil(openConversation(event.notification.tag));
 });

@@ -2,9 +2,11 @@
 import 'fake-indexeddb/auto';
 import { IDBFactory } from 'fake-indexeddb';
 import type { Transport } from '@connectrpc/connect';
+import { signal } from '@preact/signals';
 
 import { createApp, type RunningApp } from '../src/model/app';
 import type { ConversationRow, ShownMessage, Timeline } from '../src/model/contract';
+import type { Notice } from '../src/model/notices';
 import type { Channel, KeyValue, Platform } from '../src/model/platform';
 import type { FakeCluster } from './fake_cluster';
 
@@ -25,6 +27,9 @@ export class FakeBrowser {
   private online = true;
   hasChannels = true; // false: as one whose tabs know nothing of each other
   hasDatabase = true;
+  inFront: Tab | undefined;
+  notices: Notice[] = []; // shown and not closed
+  chimes = 0;
 
   constructor(
     readonly transport: (origin: string) => Transport,
@@ -67,6 +72,14 @@ export class FakeBrowser {
       origin,
       keyValue,
       indexedDB: this.hasDatabase ? this.indexedDB : undefined,
+      notices: {
+        permission: signal('granted' as const),
+        ask: () => Promise.resolve(),
+        chime: () => ++this.chimes > 0,
+        isInFront: () => this.inFront === tab,
+        show: (notice) => { this.notices.push(notice); },
+        close: (isOver) => { this.notices = this.notices.filter(({ conversationId }) => !isOver(conversationId)); },
+      },
       channel: (name) => new FakeChannel(this.hasChannels ? this.channels : new Map<string, Set<FakeChannel>>(), name),
       onSleep: (asleep, awake) => {
         Object.assign(tab, { suspend: asleep, wake: awake });

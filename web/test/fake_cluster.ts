@@ -6,7 +6,7 @@ import { timestampFromMs } from '@bufbuild/protobuf/wkt';
 import { Code, ConnectError, createRouterTransport, type HandlerContext, type Transport } from '@connectrpc/connect';
 
 import {
-  AccountService, ClusterService, ErrorInfoSchema, MessageSchema, MessageService, Outcome, Role, SendMessageResponseSchema, Suffrage, WatchResponseSchema,
+  AccountService, ClusterService, ErrorInfoSchema, MessageSchema, MessageService, Outcome, Role, RoomService, SendMessageResponseSchema, Suffrage, WatchResponseSchema,
   type Account, type AsOf, type Message, type SendMessageRequest, type WatchResponse,
 } from '../src/gen/parley/v1/api_pb';
 
@@ -124,7 +124,7 @@ export class FakeCluster {
 
   private append(sender: Person, recipient: Person, body: string, requestId: string): Message {
     const message = create(MessageSchema, {
-      id: this.position + 1n, sender: sender.name, recipient: recipient.name, body, sentAt: timestampFromMs(Date.now()), read: sender === recipient,
+      id: this.position + 1n, sender: sender.name, recipient: recipient.name, body, sentAt: timestampFromMs(Date.now() + this.clockAhead_ms), read: sender === recipient,
       conversationId: this.conversationOf(sender.id, recipient.id), senderId: sender.id, recipientId: recipient.id, requestId,
     });
     this.messages.push(message);
@@ -217,6 +217,13 @@ export class FakeCluster {
     const account = (person: Person): MessageInitShape<typeof import('../src/gen/parley/v1/api_pb').AccountSchema> => ({ name: person.name, id: person.id }) satisfies Partial<Account>;
     return createRouterTransport(
       ({ rpc }) => {
+        // As a node of the release before rooms: direct chat has to go on there.
+        const unknown = (name: string) => async (_request: unknown, context: HandlerContext): Promise<never> => {
+          await this.arrive(node, name, context);
+          throw refusal(Code.Unimplemented, 'NO_SUCH_METHOD');
+        };
+        rpc(RoomService.method.listRooms, unknown('listRooms'));
+        rpc(AccountService.method.findPeople, unknown('findPeople'));
         rpc(AccountService.method.createAccount, async (request, context) => {
           await this.arrive(node, 'createAccount', context);
           this.needMajority(node);
@@ -259,8 +266,9 @@ export class FakeCluster {
           const me = this.caller(context);
           const peer = this.people.find((each) => each.name === request.peer && !each.gone);
           const id = request.conversationId === 0n ? this.conversationOf(me.id, peer?.id ?? 0n) : request.conversationId;
-          const below = request.pageToken === '' ? 1n << 62n : BigInt(request.pageToken);
-          const all = this.visible(me.id, this.appliedBy(node)).filter((message) => message.conversationId === id && message.id < below).reverse();
+          const beyond = request.pageToken === '' ? request.beyondId : BigInt(request.pageToken);
+          const its = this.visible(me.id, this.appliedBy(node)).filter((message) => message.conversationId === id);
+          const all = request.newestFirst ? its.filter((message) => beyond === 0n || message.id < beyond).reverse() : its.filter((message) => message.id > beyond);
           const page = all.slice(0, request.pageSize);
           return { messages: page.map((message) => this.show(message, me.id)), nextPageToken: page.length < all.length ? (page.at(-1)?.id.toString() ?? '') : '', asOf: this.asOf(node) };
         });

@@ -220,7 +220,7 @@ const openAlone = async () => {
     outbox: { entries: signal([]), keys: new Map() },
     conversations: { rows: signal([]), find: () => undefined },
     unread: () => new Map(),
-    readMarks: { isWanted: signal(true), add: () => undefined },
+    rooms: { seat: () => undefined }, readMarks: { isWanted: signal(true), add: () => undefined },
     draft: signal(''),
     onClose: () => undefined,
   };

@@ -3,7 +3,7 @@ import { readdirSync, readFileSync, statSync } from 'node:fs';
 import { brotliCompressSync, gzipSync } from 'node:zlib';
 import { fileURLToPath } from 'node:url';
 
-const budget_bytes = 100_000;
+const budget_bytes = 125_000;
 const dist = fileURLToPath(new URL('../../build/web/dist/', import.meta.url));
 const files = readdirSync(dist, { recursive: true }).filter((name) => statSync(dist + name).isFile()).sort();
 

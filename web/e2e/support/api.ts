@@ -8,7 +8,7 @@ import type { DescService } from '@bufbuild/protobuf';
 
 import { serverTime_ms, toAttemptError } from '../../src/api/errors';
 import { RequestIds } from '../../src/api/request_ids';
-import { AccountService, ClusterService, MessageService, type GetStatusResponse, type Message } from '../../src/gen/parley/v1/api_pb';
+import { AccountService, ClusterService, MemberChange, MessageService, RoomService, type GetStatusResponse, type Message, type Room } from '../../src/gen/parley/v1/api_pb';
 
 export const kPassword = 'correct horse battery';
 const kPageSize = 500;
@@ -91,7 +91,25 @@ export class Api {
     await this.client(AccountService).deleteAccount({ password });
   }
 
-  private client<S extends DescService>(service: S): Client<S> {
+  async describe(displayName: string, about = ''): Promise<void> {
+    await this.client(AccountService).setProfile({ displayName, about });
+  }
+
+  async makeRoom(name: string, members: readonly Api[], more: { topic?: string; byInvitation?: boolean } = {}): Promise<bigint> {
+    const { roomId } = await this.client(RoomService).createRoom({ name, ...more });
+    await this.client(RoomService).changeMembers({ roomId, change: MemberChange.ADD, accountIds: members.map(({ id }) => id) });
+    return roomId;
+  }
+
+  async room(name: string): Promise<Room> {
+    return (await this.client(RoomService).getRoom({ name })).room!;
+  }
+
+  async post(roomId: bigint, body: string, replyTo = 0n): Promise<bigint> {
+    return (await this.client(MessageService).sendMessage({ roomId, body, replyTo })).position;
+  }
+
+  client<S extends DescService>(service: S): Client<S> {
     return clientOf(service, this.origin, { token: this.token });
   }
 }

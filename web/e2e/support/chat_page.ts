@@ -50,6 +50,10 @@ export class ChatPage {
     return this.list.getByRole('link', { name: new RegExp(`^${escaped(peer)}([, ]|$)`) });
   }
 
+  room(name: string): Locator {
+    return this.row(`# ${name}`);
+  }
+
   // What the list says of a conversation: its last line ("You: " before one's own), and how many are unread.
   async expectRow(peer: string, line: string, unread = 0): Promise<void> {
     const count = unread === 0 ? '' : ` ${String(unread)} unread`;

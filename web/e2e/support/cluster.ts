@@ -83,6 +83,11 @@ export class Cluster {
     return loseOneReply(proxies, needle, options);
   }
 
+  // The first account, and so the admin.
+  async admin(): Promise<Api> {
+    return this.observer ??= await this.makeObserver();
+  }
+
   logFile(id: number): string {
     return join(this.folder, `node-${String(id)}.log`);
   }

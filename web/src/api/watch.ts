@@ -118,6 +118,7 @@ export class Watch {
     const request = create(WatchRequestSchema, {
       ...(this.start.position === undefined ? {} : { afterPosition: this.start.position }),
       clusterId: this.start.clusterId,
+      allEvents: true,
     });
     async function* requests() {
       yield await Promise.resolve(request);

@@ -35,6 +35,7 @@ export class WriteProgress {
       return 'again_with_new_id';
     }
     if (isFinal(error)) return 'stop';
+    if (error.info?.reason === 'TOO_MANY_GUESSES') return 'stop'; // when to guess again is for a person to say
     if (isWorthAnotherAttempt(error)) return 'again';
     return this.isUnknown ? 'again' : 'stop';
   }

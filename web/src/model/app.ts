@@ -5,12 +5,13 @@ import { type GetStatusResponse, ClusterService } from '../gen/parley/v1/api_pb'
 import { Caller, pause } from '../api/caller';
 import { Nodes } from '../api/nodes';
 import { RequestIds } from '../api/request_ids';
+import { createAccess } from './access';
 import { ClusterFeed } from './cluster_feed';
 import { apart } from './apart';
 import type { App, Connection, Outcome, PeopleSearch, Theme, Timeline } from './contract';
 import { browserPlatform, type KeyValue, type Platform } from './platform';
 import { forgetDrafts } from './drafts';
-import { FoundPeople } from './people';
+import { FoundByEitherName } from './people';
 import { Reading } from './reading';
 import { SessionKeeper } from './session';
 import { SignedIn } from './signed_in';
@@ -37,12 +38,15 @@ class ParleyApp implements RunningApp {
   private readonly stops: (() => void)[] = [];
   private readonly store: Promise<Store>;
   readonly settings;
+  readonly notifications;
   readonly session;
+  readonly access;
   readonly connection = computed((): Connection => this.account.value?.feed.connection.value ?? { kind: 'connecting' });
-  readonly conversations = computed(() => this.account.value?.conversations.rows.value ?? []);
+  readonly conversations = computed(() => this.account.value?.rows.value ?? []);
   readonly conversationsLoaded = computed(() => this.account.value?.conversations.isLoaded.value ?? false);
   readonly hasMoreConversations = computed(() => this.account.value?.conversations.hasMore.value ?? false);
-  readonly totalUnread = computed(() => this.account.value?.unread.total.value ?? 0);
+  readonly totalUnread = computed(() => this.account.value?.totalUnread.value ?? 0);
+  readonly team = computed(() => this.account.value?.team);
   readonly queuedCount = computed(() => this.account.value?.outbox.waiting.value ?? 0);
 
   constructor(private readonly platform: Platform) {
@@ -53,7 +57,10 @@ class ParleyApp implements RunningApp {
     this.settings = {
       markRead: setting(platform.keyValue, 'parley.markRead', true, this.stops),
       theme: setting<Theme>(platform.keyValue, 'parley.theme', 'system', this.stops),
+      notify: setting(platform.keyValue, 'parley.notify', true, this.stops),
+      sound: setting(platform.keyValue, 'parley.sound', true, this.stops),
     };
+    this.notifications = platform.notices;
     this.keeper = new SessionKeeper(platform.keyValue, this.caller, async (account, what) => {
       const store = await this.store;
       await store.forgetKept(account);
@@ -62,6 +69,7 @@ class ParleyApp implements RunningApp {
       await store.forgetOutbox(account);
     });
     this.session = this.keeper.session;
+    this.access = createAccess(this.caller, this.session);
     void this.store.then((store) => { if (!this.over.signal.aborted) this.start(store); });
   }
 
@@ -76,8 +84,8 @@ class ParleyApp implements RunningApp {
     await this.account.peek()?.conversations.loadMore().catch(() => undefined);
   }
 
-  register(name: string, password: string): Promise<Outcome> {
-    return this.keeper.register(name, password);
+  register(name: string, password: string, invitation = ''): Promise<Outcome> {
+    return this.keeper.register(name, password, invitation);
   }
   logIn(name: string, password: string): Promise<Outcome> {
     return this.keeper.logIn(name, password);
@@ -93,7 +101,7 @@ class ParleyApp implements RunningApp {
   }
 
   searchPeople(typed: string): PeopleSearch {
-    return new FoundPeople(new Reading(this.caller, () => this.account.peek()?.feed.isReadOnly ?? false), typed);
+    return new FoundByEitherName(new Reading(this.caller, () => this.account.peek()?.feed.isReadOnly ?? false), typed);
   }
 
   open(peer: Peer): Timeline {
@@ -127,7 +135,7 @@ class ParleyApp implements RunningApp {
       caller: this.caller,
       store,
       account,
-      markRead: this.settings.markRead,
+      settings: this.settings,
       onStatus: (status) => { this.learnNodes(status); },
       onSessionEnd: () => { this.keeper.end('The session has ended. Log in again.'); },
     });

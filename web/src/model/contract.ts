@@ -2,11 +2,28 @@
 // `createApp()` of model/app.ts makes the one App of a page.
 import type { ReadonlySignal, Signal } from '@preact/signals';
 
+import type { Room, Team } from './team';
+
 // Of a message of one's own. queued: waits in the outbox (offline, or others are before it). sending: the first attempt
 // is under way. asking_again: an attempt ended without an answer, so the outcome is unknown; the same request_id is
 // being asked again. committed: an answer carried its position, or the feed showed it: it is on a majority of disks.
 // read: its recipient has read it. failed: refused for good, or given up; `failure` says why.
 export type Mark = 'queued' | 'sending' | 'asking_again' | 'committed' | 'read' | 'failed';
+
+// The beginning of a message. Without a sender: it is gone.
+export interface Quoted {
+  readonly messageId: bigint;
+  readonly sender: string;
+  readonly senderId: bigint;
+  readonly text: string;
+}
+
+export interface Reaction {
+  readonly emoji: string;
+  readonly count: number;
+  readonly names: readonly string[]; // the first 20
+  readonly mine: boolean;
+}
 
 export interface ShownMessage {
   readonly key: string; // stable from the moment it is typed to the end: the element of the list keeps its key
@@ -20,18 +37,27 @@ export interface ShownMessage {
   readonly unread: boolean; // received and not read yet
   readonly failure?: string; // a sentence for people
   readonly canRetry?: boolean; // failed, and `retry` makes sense
+  readonly sender?: string; // once it is committed
+  readonly replyTo?: Quoted | undefined;
+  readonly edited?: boolean;
+  readonly retracted?: boolean;
+  readonly pinned?: boolean;
+  readonly reactions?: readonly Reaction[];
+  readonly mentions?: { readonly ids: readonly bigint[]; readonly all: boolean; readonly me: boolean };
 }
 
 export interface ConversationRow {
   readonly key: string;
   readonly id?: bigint; // absent: nothing is committed in it yet
-  readonly peer: string;
+  readonly peer: string; // an account's name, or # and a room's
+  readonly room?: Room;
   readonly peerId?: bigint;
   readonly peerGone: boolean; // its account was deleted: it can be read, not written to
   readonly lastLine: string;
   readonly lastAt?: Date;
   readonly lastMine: boolean;
-  readonly unread: number;
+  readonly lastSender?: string; // in a room
+  readonly unread: number; // 0 in a muted room
   readonly queued: number; // waiting in the outbox
 }
 
@@ -63,6 +89,7 @@ export interface Timeline {
   readonly key: ReadonlySignal<string>; // that of its ConversationRow; changes once, when the first message is committed
   readonly conversationId: ReadonlySignal<bigint | undefined>;
   readonly peer: ReadonlySignal<string>;
+  readonly peerId: ReadonlySignal<bigint | undefined>;
   readonly peerGone: ReadonlySignal<boolean>;
   readonly messages: ReadonlySignal<readonly ShownMessage[]>; // as one end grows the other is dropped
   readonly hasOlder: ReadonlySignal<boolean>;
@@ -76,7 +103,8 @@ export interface Timeline {
   loadNewer(): Promise<void>;
   jumpToNewest(): Promise<void>;
   jumpToFirstUnread(): Promise<void>; // the window goes to the first unseen message, and newLineBefore with it
-  send(body: string): void; // empties the draft; trimmed of nothing; nothing happens for an empty body
+  jumpTo(id: bigint): Promise<Outcome>; // the window goes to this message, however old; after the first load
+  send(body: string, replyTo?: Quoted): void; // empties the draft; trimmed of nothing; nothing happens for an empty body
   retry(key: string): void; // with the same request_id, where the outcome is unknown
   discard(key: string): void; // takes a failed or queued one out of the outbox
   remove(keys: readonly string[]): Promise<Outcome>; // from one's own view
@@ -129,6 +157,7 @@ export interface ClusterView {
 export interface Person {
   readonly name: string;
   readonly id: bigint;
+  readonly displayName?: string;
 }
 
 // Who answers to what was typed, in pages.
@@ -143,19 +172,95 @@ export type Session =
   | { readonly kind: 'signed_out'; readonly why?: string }
   | { readonly kind: 'signed_in'; readonly name: string; readonly id: bigint };
 
+export type Registration = 'open' | 'invitation' | 'closed';
+export type Standing = 'member' | 'admin' | 'disabled';
+
+export interface Member extends Person {
+  readonly standing: Standing;
+}
+
+export interface Link {
+  readonly id: bigint;
+  readonly resets: string; // whose password; empty: an invitation
+  readonly createdBy: string; // empty: the operator
+  readonly expiresAt: Date | undefined;
+  readonly usesLeft: number;
+}
+
+export interface NewLink extends Link {
+  readonly code: string; // told only this once
+}
+
+export interface DeviceSession {
+  readonly id: string;
+  readonly device: string; // empty, like the address, where it is not known
+  readonly address: string;
+  readonly createdAt: Date | undefined;
+  readonly usedAt: Date | undefined; // up to a day before its last use
+  readonly current: boolean;
+}
+
+export interface AuditLine {
+  readonly sentence: string;
+  readonly at: Date | undefined;
+  readonly device: string;
+  readonly address: string;
+}
+
+export interface Listed<T> {
+  readonly items: readonly T[];
+  readonly next?: string; // asks for the page after this one; empty or absent: there is none
+  readonly caveat?: string; // why it may not be all
+}
+
+// Who may come in, and who is in.
+export interface Access {
+  registration(): Promise<Registration>; // for the door: open, unless a node says otherwise
+  link(code: string): Promise<Outcome<Link>>;
+  resetPassword(code: string, newPassword: string): Promise<Outcome>;
+  sessions(of?: Person): Promise<Outcome<Listed<DeviceSession>>>; // of nobody: one's own
+  endSessions(of?: Person, sessionId?: string): Promise<Outcome>; // no id: all but this one
+  readonly admin: ReadonlySignal<Admin | undefined>; // while the account is known to be one
+  checkStanding(): Promise<void>; // no event tells of a change
+}
+
+export interface Admin {
+  registration(): Promise<Outcome<Registration>>;
+  setRegistration(registration: Registration): Promise<Outcome>;
+  invite(uses: number, days: number): Promise<Outcome<NewLink>>;
+  resetLink(person: Person): Promise<Outcome<NewLink>>;
+  links(): Promise<Outcome<Listed<Link>>>;
+  revoke(linkId: bigint): Promise<Outcome>;
+  people(typed: string, page: string): Promise<Outcome<Listed<Member>>>;
+  setStanding(person: Person, standing: Standing): Promise<Outcome>;
+  auditLog(adminsOnly: boolean, page: string): Promise<Outcome<Listed<AuditLine>>>;
+}
+
 export type Theme = 'system' | 'light' | 'dark';
+
+// Whether the browser lets the page notify. default: nobody was asked yet. insecure: not at this address, which is plain HTTP.
+export type Permission = 'default' | 'granted' | 'denied' | 'insecure' | 'unsupported';
+
+export interface Notifications {
+  readonly permission: ReadonlySignal<Permission>;
+  ask(): Promise<void>; // from a click only
+  chime(): boolean; // false: the browser lets this tab make no sound
+}
 
 export interface App {
   readonly session: ReadonlySignal<Session>;
   readonly connection: ReadonlySignal<Connection>;
-  readonly conversations: ReadonlySignal<readonly ConversationRow[]>; // newest first
+  readonly conversations: ReadonlySignal<readonly ConversationRow[]>; // rooms by name, then the direct ones, newest first
   readonly conversationsLoaded: ReadonlySignal<boolean>; // false: nothing is known yet, which is not the same as none
   readonly hasMoreConversations: ReadonlySignal<boolean>;
   loadMoreConversations(): Promise<void>;
   readonly totalUnread: ReadonlySignal<number>;
   readonly queuedCount: ReadonlySignal<number>;
-  readonly settings: { readonly markRead: Signal<boolean>; readonly theme: Signal<Theme> };
-  register(name: string, password: string): Promise<Outcome>;
+  readonly settings: { readonly markRead: Signal<boolean>; readonly theme: Signal<Theme>; readonly notify: Signal<boolean>; readonly sound: Signal<boolean> };
+  readonly notifications: Notifications;
+  readonly access: Access;
+  readonly team: ReadonlySignal<Team | undefined>; // while somebody is logged in
+  register(name: string, password: string, invitation?: string): Promise<Outcome>;
   logIn(name: string, password: string): Promise<Outcome>;
   logOut(): Promise<Outcome>;
   changePassword(oldPassword: string, newPassword: string): Promise<Outcome>;

@@ -4,6 +4,7 @@ import { create, fromBinary, toBinary } from '@bufbuild/protobuf';
 
 import { ConversationSchema, ListConversationsResponseSchema, MessageService, type Conversation, type ListConversationsResponse, type Message, type WatchResponse } from '../gen/parley/v1/api_pb';
 import type { ConversationRow } from './contract';
+import { newerCopy } from './copies';
 import type { Feed } from './feed';
 import { dateOf, positionAsOf, type Read, type Reading } from './reading';
 import type { OutboxEntry, Store } from './store';
@@ -23,21 +24,22 @@ export interface ConversationsWorld {
   readonly entries: () => readonly OutboxEntry[];
 }
 
-// The other account of a direct message; of one to oneself, oneself.
+// The other account of a direct message; of one to oneself, oneself. Or its room.
 export function peerOf(message: Message, account: bigint): { readonly name: string; readonly id: bigint } {
+  if (message.roomId !== 0n) return { name: `#${message.details?.room ?? ''}`, id: message.roomId };
   return message.senderId === account
     ? { name: message.recipient, id: message.recipientId }
     : { name: message.sender, id: message.senderId };
 }
 
-function lastLine(body: string): string {
+export function lastLine(body: string): string {
   return body.slice(0, 4 * kLastLineChars).replace(/[\s\u0085]+/g, ' ').trim().slice(0, kLastLineChars);
 }
 
 const newestFirst = (known: ReadonlyMap<bigint, Conversation>): Conversation[] =>
   [...known.values()].sort((a, b) => ((b.lastMessage?.id ?? 0n) > (a.lastMessage?.id ?? 0n) ? 1 : -1));
 
-const countWaiting = (entries: readonly OutboxEntry[]): number => entries.filter((entry) => entry.state !== 'failed').length;
+export const countWaiting = (entries: readonly OutboxEntry[]): number => entries.filter((entry) => entry.state !== 'failed').length;
 
 export class Conversations {
   readonly hasMore = signal(false);
@@ -121,7 +123,9 @@ export class Conversations {
       this.take(event.event.value);
       return false;
     }
-    return this.lay(new Map(this.known.peek()), event);
+    const known = new Map(this.known.peek());
+    if (event.event.case === 'messageChanged' && this.mend(known, event.event.value.message)) this.known.value = known;
+    return this.lay(known, event);
   }
 
   // A message that is committed: by an event, or by an answer.
@@ -141,6 +145,9 @@ export class Conversations {
       case 'message':
         this.put(known, event.event.value);
         return false;
+      case 'messageChanged':
+        this.mend(known, event.event.value.message);
+        return false;
       case 'deleted': {
         const deleted = new Set(event.event.value.messageIds);
         return [...known.values()].some((each) => each.lastMessage !== undefined && deleted.has(each.lastMessage.id));
@@ -154,7 +161,15 @@ export class Conversations {
     }
   }
 
+  private mend(known: Map<bigint, Conversation>, changed: Message | undefined): boolean {
+    const before = changed && known.get(changed.conversationId);
+    if (!changed || before?.lastMessage?.id !== changed.id) return false;
+    known.set(before.id, { ...before, lastMessage: newerCopy(before.lastMessage, changed) });
+    return true;
+  }
+
   private put(known: Map<bigint, Conversation>, message: Message): boolean {
+    if (message.roomId !== 0n) return false;
     const before = known.get(message.conversationId);
     if (before?.lastMessage && before.lastMessage.id >= message.id) return false;
     known.set(message.conversationId, create(ConversationSchema, {

@@ -15,6 +15,7 @@ const kProbeEvery_ms = 500;
 const kProbeTimeout_ms = 1_500;
 const kMoveTime_ms = 1_000;
 const kFirstStream_ms = 4_000;
+const kReplay_ms = 10_000;
 const kKeptEvents = 2_000;
 
 export interface FeedHandler {
@@ -32,6 +33,7 @@ export class Feed implements WatchHandler {
   private clusterId = '';
   private watch: Watch | undefined;
   private node = '';
+  private connected_ms = 0;
   private readonly recent: WatchResponse[] = []; // all after `recentFrom`
   private recentFrom: bigint | undefined;
   private readonly over = new AbortController();
@@ -80,6 +82,11 @@ export class Feed implements WatchHandler {
     return this.state.peek().kind === 'read_only';
   }
 
+  // The stream has just begun, and first tells what was missed.
+  get mayReplay(): boolean {
+    return Date.now() - this.connected_ms < kReplay_ms;
+  }
+
   // What was read holds everything up to `position`.
   startAt(position: bigint, clusterId: string): void {
     if (this.position === undefined || position > this.position || clusterId !== this.clusterId) {
@@ -125,6 +132,7 @@ export class Feed implements WatchHandler {
 
   onConnected(node: string): void {
     this.node = node;
+    this.connected_ms = Date.now();
   }
 
   onResponse(response: WatchResponse, after: bigint): void {
@@ -275,6 +283,7 @@ export class Feed implements WatchHandler {
       case 'outbox':
         if (message.sent) this.handler.onSent(fromBinary(MessageSchema, message.sent));
         return;
+      case 'in_front':
       case 'beat':
       case 'left':
         return;

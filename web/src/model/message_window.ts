@@ -1,12 +1,13 @@
 // What was loaded of one conversation, and the part of it that is shown. A value: each change makes a new one, or gives the same one
 // back where nothing changes.
 //
-// `all` is ordered by id and has no gap: it begins somewhere in the conversation and ends with its newest message. Shown is
+// `all` is ordered by id and has no gap: it begins somewhere in the conversation and ends with its newest message (but see excerpt.ts). Shown is
 // [first, last) of it, at most kMaxShownMessages. Whoever looks at the end stays there; everybody else keeps what is before their eyes.
 import { create } from '@bufbuild/protobuf';
 
 import { MessageSchema, type Message } from '../gen/parley/v1/api_pb';
 import { kMaxShownMessages } from './contract';
+import { newerCopy, withQuoteMended } from './copies';
 
 const kStep = 100; // by which the shown part moves
 const kBefore = 50; // shown before a message that one goes to
@@ -80,12 +81,31 @@ export class MessageWindow {
 
   with(message: Message): MessageWindow {
     const at = countUpTo(this.all, message.id);
-    if (this.all[at - 1]?.id === message.id) return this;
+    if (this.all[at - 1]?.id === message.id) return this.withChanged(message);
     // Before all that is loaded, with older pages still to come: it is in them.
     if (at === 0 && this.hasOlderPages) return this;
     const more = new MessageWindow([...this.all.slice(0, at), message, ...this.all.slice(at)], this.first, this.last, this.hasOlderPages);
     if (!this.hasNewer) return more.newest();
     return at < this.last ? more.endingAt(this.last + 1) : more;
+  }
+
+  // `later` begins inside of it, or right behind it.
+  followedBy(later: readonly Message[]): MessageWindow {
+    const all = later[0] ? [...this.all.slice(0, countUpTo(this.all, later[0].id - 1n)), ...later] : this.all;
+    return new MessageWindow(all, Math.min(this.first, all.length), Math.min(this.last, all.length), this.hasOlderPages);
+  }
+
+  find(id: bigint): Message | undefined {
+    const message = this.all[countUpTo(this.all, id) - 1];
+    return message?.id === id ? message : undefined;
+  }
+
+  // Its quotes change with it, also where it is not loaded itself.
+  withChanged(copy: Message): MessageWindow {
+    const held = this.find(copy.id);
+    const changed = held ? newerCopy(held, copy) : copy;
+    const all = this.all.map((message) => (message === held ? changed : withQuoteMended(message, changed)));
+    return all.every((message, at) => message === this.all[at]) ? this : new MessageWindow(all, this.first, this.last, this.hasOlderPages);
   }
 
   without(ids: ReadonlySet<bigint>): MessageWindow {

@@ -5,6 +5,12 @@ const kAside = /[\s\p{P}\p{Sk}\p{Cf}]/gu;
 // Letters that are no letter with an accent, as people write them in a-z.
 const kWritten: Readonly<Record<string, string>> = { ß: 'ss', æ: 'ae', œ: 'oe', ø: 'o', ł: 'l', đ: 'd', ð: 'd', þ: 'th', ı: 'i' };
 
+// No account's name begins so.
+export const isRoom = (peer: string): boolean => peer.startsWith('#');
+
+// In the page's address.
+export const pathOf = (peer: string): string => (isRoom(peer) ? `room/${encodeURIComponent(peer.slice(1))}` : `with/${encodeURIComponent(peer)}`);
+
 export const isGlob = (typed: string): boolean => kGlob.test(typed);
 
 export function inLatinLetters(name: string): string {

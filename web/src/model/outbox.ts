@@ -69,11 +69,11 @@ export class Outbox {
     for (const stop of this.stops) stop();
   }
 
-  async add(recipient: string, recipientId: bigint | undefined, body: string): Promise<void> {
+  async add(recipient: string, recipientId: bigint | undefined, body: string, more: Pick<OutboxEntry, 'roomId' | 'replyTo'> = {}): Promise<void> {
     const key = `o${crypto.getRandomValues(new Uint32Array(3)).join('-')}`;
     const { account, store } = this.world;
     const id = recipientId === undefined ? {} : { recipientId: recipientId.toString() };
-    await store.add({ key, account, recipient, ...id, body, state: 'queued' });
+    await store.add({ key, account, recipient, ...id, ...more, body, state: 'queued' });
     await this.changed();
   }
 
@@ -235,7 +235,8 @@ export class Outbox {
     const node = caller.nodes.pick(tried);
     const longest_ms = Math.min(kFirstAttempt_ms * 2 ** made, kLongestAttempt_ms);
     const request = {
-      recipient: entry.recipient,
+      ...(entry.roomId === undefined ? { recipient: entry.recipient } : { roomId: BigInt(entry.roomId) }),
+      replyTo: entry.replyTo?.messageId ?? 0n,
       body: entry.body,
       requestId: entry.requestId ?? '',
       recipientId: BigInt(entry.recipientId ?? 0),

@@ -3,7 +3,7 @@
 import { AccountService, type Account } from '../gen/parley/v1/api_pb';
 import type { Outcome, PeopleSearch, Person } from './contract';
 import { isGlob, lettersOf, spellingsOf } from './names';
-import { failure, type Reading } from './reading';
+import { failure, isBeforeUpgrade, type Reading } from './reading';
 
 const kShownAtOnce = 50;
 const kPageSize = 500;
@@ -76,5 +76,49 @@ export class FoundPeople implements PeopleSearch {
     this.found.push(...answer.accounts.filter(({ name }) => fits(name)));
     this.pageToken = answer.nextPageToken;
     if (this.pageToken === '') this.questions.shift();
+  }
+}
+
+// Adds who is found by display name. FindPeople alone would not do: it knows no globs or other spellings, puts no name first for
+// beginning as typed, and older nodes lack it.
+export class FoundByEitherName implements PeopleSearch {
+  private readonly byAccount: FoundPeople;
+  private readonly told = new Set<bigint>();
+  private pageToken: string | undefined; // none: there is no more
+
+  constructor(
+    private readonly reading: Reading,
+    private readonly query: string,
+  ) {
+    this.byAccount = new FoundPeople(reading, query);
+    if (!isGlob(query) && /[\p{L}\p{N}]/u.test(query)) this.pageToken = '';
+  }
+
+  get hasMore(): boolean {
+    return this.byAccount.hasMore || this.pageToken !== undefined;
+  }
+
+  async more(): Promise<Outcome<readonly Person[]>> {
+    const [first, second] = await Promise.all([this.byAccount.more(), this.byDisplayName()]);
+    if (!first.ok) return first;
+    if (!second.ok) return second;
+    return { ok: true, value: [...first.value, ...second.value].filter(({ id }) => !this.told.has(id) && this.told.add(id)) };
+  }
+
+  stop(): void {
+    this.byAccount.stop();
+  }
+
+  private async byDisplayName(): Promise<Outcome<readonly Person[]>> {
+    const { query, pageToken } = this;
+    if (pageToken === undefined) return { ok: true, value: [] };
+    this.pageToken = undefined;
+    try {
+      const answer = await this.reading.read(AccountService.method.findPeople, (stale) => ({ query, pageSize: kShownAtOnce, pageToken, stale }));
+      if (answer.nextPageToken !== '') this.pageToken = answer.nextPageToken;
+      return { ok: true, value: answer.profiles.map(({ name, accountId, displayName }) => ({ name, id: accountId, displayName })) };
+    } catch (error) {
+      return isBeforeUpgrade(error) ? { ok: true, value: [] } : failure(error);
+    }
   }
 }

@@ -3,6 +3,7 @@ import type { Transport } from '@connectrpc/connect';
 import { createConnectTransport } from '@connectrpc/connect-web';
 
 import { pageAddress } from '../api/nodes';
+import { browserNotices, type Notices } from './notices';
 import type { Databases } from './store';
 
 // Strings by name, shared by all tabs of one origin; `onChange` tells of other tabs' changes.
@@ -22,6 +23,7 @@ export interface Platform {
   readonly origin: string;
   readonly keyValue: KeyValue;
   readonly indexedDB: Databases | undefined;
+  readonly notices: Notices;
   channel(name: string): Channel; // to the other tabs of this origin
   // The browser suspends this tab, or leaves the page, and may let it go on later.
   onSleep(asleep: () => void, awake: () => void): () => void;
@@ -35,6 +37,7 @@ export function browserPlatform(): Platform {
     origin: pageAddress(document.baseURI),
     keyValue: keyValueOf(browserStorage()),
     indexedDB: typeof indexedDB === 'undefined' ? undefined : indexedDB,
+    notices: browserNotices(),
     channel: openChannel,
     onSleep,
     isOnline: () => navigator.onLine,

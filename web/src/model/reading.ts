@@ -8,6 +8,9 @@ import type { Outcome } from './contract';
 
 const kFresh_ms = 4_000;
 const kStale_ms = 4_000;
+const kMostPageSize = 500;
+
+export const kNewest = 2n ** 64n; // behind every position
 
 export class Reading {
   constructor(
@@ -29,6 +32,18 @@ export class Reading {
     }
     return this.caller.read(method, request(true), { timeout_ms: kStale_ms, token });
   }
+
+  // Every page of a list.
+  async all<I extends DescMessage, O extends DescMessage>(method: DescMethodUnary<I, O>, request: MessageInitShape<I>): Promise<MessageShape<O>[]> {
+    const pages: MessageShape<O>[] = [];
+    let pageToken = '';
+    do {
+      const page = await this.read(method, (stale) => ({ ...request, pageSize: kMostPageSize, pageToken, stale }));
+      pages.push(page);
+      pageToken = (page as { nextPageToken?: string }).nextPageToken ?? '';
+    } while (pageToken !== '');
+    return pages;
+  }
 }
 
 // Of a list that was read. Whole: the events after `position` are all known, and were laid over it. Else it is to be
@@ -44,6 +59,7 @@ export const earlier = (one: bigint | undefined, other: bigint): bigint => (one 
 export const positionAsOf = (asOf: AsOf | undefined): bigint => asOf?.position ?? 0n;
 
 const kTryLater = "This can't be done right now. Try again in a moment.";
+const kAfterUpgrade = 'This works once the upgrade of Parley is finished.';
 const kBusy = 'Parley is busy. Try again in a moment.';
 // What a cluster says of itself, in words for people.
 const kPlain: Readonly<Record<string, string>> = {
@@ -52,6 +68,8 @@ const kPlain: Readonly<Record<string, string>> = {
   NO_LEADER: kTryLater, NOT_FOUNDED: kTryLater, SHUTTING_DOWN: kTryLater, STATE_FAILED: kTryLater, STATE_UNREADABLE: kTryLater,
   DEADLINE_EXCEEDED: kTryLater, LEADER_LOST: kTryLater, GIVEN_UP: kTryLater,
   DISK_FULL: "There is no room for anything new right now. What is here can be read.",
+  NO_SUCH_METHOD: kAfterUpgrade, UPGRADE_UNFINISHED: kAfterUpgrade,
+  ROOM_NOT_FOUND: 'There is no such room, or it is private and you are not in it.',
   ACCOUNT_NOT_FOUND: 'Nobody here has this name.',
   RECIPIENT_NOT_FOUND: 'This person has no account any more.',
 };
@@ -72,6 +90,11 @@ export function failure(error: unknown): Outcome<never> {
 }
 
 export const done: Outcome = { ok: true, value: undefined };
+
+export const answered = <A, T>(call: Promise<A>, shown: (answer: A) => T): Promise<Outcome<T>> => call.then((answer) => ({ ok: true, value: shown(answer) }), failure);
+export const finished = (call: Promise<unknown>): Promise<Outcome> => call.then(() => done, failure);
+
+export const isBeforeUpgrade = (error: unknown): boolean => error instanceof CallError && ['NO_SUCH_METHOD', 'UPGRADE_UNFINISHED'].includes(error.reason);
 
 export const dateOf = (time: { readonly seconds: bigint; readonly nanos: number } | undefined): Date | undefined =>
   time ? new Date(Number(time.seconds) * 1000 + Math.floor(time.nanos / 1e6)) : undefined;

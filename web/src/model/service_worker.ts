@@ -3,4 +3,6 @@
 export function registerServiceWorker(): void {
   if (!import.meta.env.PROD || !('serviceWorker' in navigator)) return;
   navigator.serviceWorker.register('sw.js').catch(() => undefined);
+  // A notification was clicked.
+  navigator.serviceWorker.onmessage = (event: MessageEvent<string>) => { location.hash = event.data; };
 }

@@ -60,9 +60,9 @@ export class SessionKeeper {
     this.signOut(why);
   }
 
-  async register(name: string, password: string): Promise<Outcome> {
+  async register(name: string, password: string, invitation: string): Promise<Outcome> {
     try {
-      const answer = await this.caller.write(AccountService.method.createAccount, (requestId) => ({ name, password, requestId }));
+      const answer = await this.caller.write(AccountService.method.createAccount, (requestId) => ({ name, password, invitation, requestId }));
       this.begin(answer.account, answer.token);
       return done;
     } catch (error) {
@@ -70,7 +70,7 @@ export class SessionKeeper {
     }
   }
 
-  // The one write without request_id: asking again opens another session, which does no harm.
+  // A write without request_id: asking again opens another session, which does no harm.
   async logIn(name: string, password: string): Promise<Outcome> {
     try {
       const answer = await this.caller.read(AccountService.method.logIn, { name, password });

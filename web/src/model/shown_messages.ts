@@ -1,7 +1,8 @@
 // Messages and what waits in the outbox, as the views see them.
 import type { Message } from '../gen/parley/v1/api_pb';
 import type { Mark, ShownMessage } from './contract';
-import { dateOf } from './reading';
+import { dateOf, kNewest } from './reading';
+import { mentions } from './seats';
 import type { OutboxEntry } from './store';
 
 export class ShownMessages {
@@ -12,6 +13,7 @@ export class ShownMessages {
   constructor(
     private readonly account: bigint,
     private readonly keys: ReadonlyMap<string, string>,
+    private readonly readUpTo: () => bigint = () => kNewest, // in a room
   ) {}
 
   keyOf(message: Message): string {
@@ -19,13 +21,16 @@ export class ShownMessages {
   }
 
   isUnread(message: Message): boolean {
+    if (message.roomId !== 0n) return message.senderId !== this.account && message.id > this.readUpTo();
     return message.recipientId === this.account && message.senderId !== this.account && !message.read;
   }
 
   ofMessage(message: Message): ShownMessage {
     const before = this.made.get(message);
     const key = this.keyOf(message);
-    if (before?.key === key) return before;
+    const unread = this.isUnread(message);
+    if (before?.key === key && before.unread === unread) return before;
+    const { details } = message;
     const mine = message.senderId === this.account;
     const at = dateOf(message.sentAt);
     const shown: ShownMessage = {
@@ -37,7 +42,16 @@ export class ShownMessages {
       body: message.body,
       ...(at ? { at } : {}),
       ...(mine ? { mark: message.read ? ('read' as const) : ('committed' as const) } : {}),
-      unread: this.isUnread(message),
+      unread,
+      sender: message.sender,
+      ...(details && {
+        replyTo: details.replyTo,
+        edited: details.editedAt !== undefined,
+        retracted: details.retracted,
+        pinned: details.pinned,
+        reactions: details.reactions,
+        mentions: { ids: details.mentionedIds, all: details.mentionsAll, me: mentions(message, this.account) },
+      }),
     };
     this.made.set(message, shown);
     return shown;
@@ -51,6 +65,7 @@ export class ShownMessages {
       mine: true,
       senderId: this.account,
       body: entry.body,
+      replyTo: entry.replyTo,
       mark,
       unread: false,
       ...(entry.failure === undefined ? {} : { failure: entry.failure, canRetry: entry.canRetry ?? false }),

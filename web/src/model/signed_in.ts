@@ -1,18 +1,27 @@
 // All that belongs to the account that is logged in: made when somebody logs in, closed when they log out.
-import { batch, computed, type ReadonlySignal } from '@preact/signals';
+import { batch, computed } from '@preact/signals';
 
 import type { GetStatusResponse, Message, WatchResponse } from '../gen/parley/v1/api_pb';
 import { pause, type Caller } from '../api/caller';
 import { CallError } from '../api/errors';
+import type { App } from './contract';
 import { Conversations } from './conversations';
 import { Drafts } from './drafts';
 import { Feed, type FeedHandler } from './feed';
+import { createMessages } from './message_acts';
+import { isRoom } from './names';
+import { Notifier } from './notifier';
 import { Outbox } from './outbox';
 import { channelToNobody, type Platform } from './platform';
+import { Profiles } from './profiles';
 import { ReadMarks } from './read_marks';
 import { earlier, Reading, type Read } from './reading';
+import { createRooms } from './room_acts';
+import { RoomList } from './room_list';
+import { RoomMarks } from './room_marks';
 import type { Store } from './store';
 import { Tabs } from './tabs';
+import type { Team } from './team';
 import { ConversationTimeline, type Peer } from './timeline';
 import { Unread } from './unread';
 
@@ -20,14 +29,14 @@ const kFirstPause_ms = 200;
 const kLongestPause_ms = 2_000;
 const kGather_ms = 30;
 
-type List = 'conversations' | 'unread';
+type List = 'conversations' | 'unread' | 'rooms';
 
 export interface SignedInWorld {
   readonly platform: Platform;
   readonly caller: Caller;
   readonly store: Store;
   readonly account: bigint;
-  readonly markRead: ReadonlySignal<boolean>;
+  readonly settings: App['settings'];
   readonly onStatus: (status: GetStatusResponse) => void;
   readonly onSessionEnd: () => void;
 }
@@ -38,9 +47,16 @@ export class SignedIn implements FeedHandler {
   readonly conversations: Conversations;
   readonly unread: Unread;
   readonly drafts: Drafts;
+  readonly team: Team;
+  readonly rows = computed(() => [...this.rooms.rows.value, ...this.conversations.rows.value]);
+  readonly totalUnread = computed(() => this.unread.total.value + this.rooms.total.value);
+  private readonly rooms: RoomList;
+  private readonly roomMarks: RoomMarks;
+  private readonly profiles: Profiles;
   private readonly tabs: Tabs;
   private readonly reading: Reading;
   private readonly readMarks: ReadMarks;
+  private readonly notifier: Notifier;
   private readonly timelines = new Set<ConversationTimeline>();
   private readonly over = new AbortController();
   private readonly timers = new Map<List, ReturnType<typeof setTimeout>>();
@@ -48,7 +64,7 @@ export class SignedIn implements FeedHandler {
   private reloads = 0;
 
   constructor(private readonly world: SignedInWorld) {
-    const { platform, caller, store, account } = world;
+    const { platform, caller, store, account, settings } = world;
     // No other tab can send what is stored in this one alone.
     this.tabs = new Tabs(store.isShared ? platform : { ...platform, channel: channelToNobody }, account.toString());
     this.feed = new Feed(platform, caller, this.tabs, this, world.onStatus);
@@ -72,11 +88,21 @@ export class SignedIn implements FeedHandler {
       feed: this.feed,
       onBehind: () => { this.refreshLater('conversations'); },
       unread: () => this.unread.counts.value,
-      entries: () => this.outbox.entries.value,
+      entries: () => this.outbox.entries.value.filter((entry) => entry.roomId === undefined),
     });
-    this.readMarks = new ReadMarks(caller, world.markRead, this.feed.mayWrite, (ids) => {
+    this.readMarks = new ReadMarks(caller, settings.markRead, this.feed.mayWrite, (ids) => {
       for (const timeline of this.timelines) timeline.markRead(ids);
     });
+    this.roomMarks = new RoomMarks(caller, this.feed.mayWrite, this.over.signal);
+    this.rooms = new RoomList({ reading: this.reading, store, account, feed: this.feed, entries: () => this.outbox.entries.value, seen: () => this.roomMarks.seen.value });
+    this.profiles = new Profiles(caller, this.reading, store, account);
+    this.team = {
+      me: account,
+      people: this.profiles,
+      rooms: createRooms(caller, this.reading, this.rooms, this.profiles, () => this.look('rooms')),
+      messages: createMessages(caller, this.reading, account),
+    };
+    this.notifier = new Notifier({ notices: platform.notices, tabs: this.tabs, feed: this.feed, account, settings, unread: this.unread.counts, rooms: this.rooms, people: this.profiles });
     this.drafts = new Drafts(platform.keyValue, account.toString());
     void this.outbox.start();
     void this.conversations.recall().catch(() => undefined);
@@ -90,9 +116,12 @@ export class SignedIn implements FeedHandler {
     for (const timeline of [...this.timelines]) timeline.close();
     this.conversations.close();
     this.unread.close();
+    this.rooms.close();
+    this.profiles.close();
     this.feed.close();
     this.outbox.close();
     this.readMarks.close();
+    this.notifier.close();
     this.drafts.close();
     this.tabs.close();
     this.world.caller.onNodeFailed = () => undefined;
@@ -109,9 +138,11 @@ export class SignedIn implements FeedHandler {
         outbox: this.outbox,
         conversations: this.conversations,
         readMarks: this.readMarks,
+        rooms: this.rooms,
+        roomMarks: this.roomMarks,
         unread: () => this.unread.counts.peek(),
         feed: this.feed,
-        draft: this.drafts.of(peer.name),
+        draft: this.drafts.of(isRoom(peer.name) ? `#${String(peer.conversationId)}` : peer.name), // a room may be renamed
         onClose: (closed) => { this.timelines.delete(closed); },
       },
       peer,
@@ -126,8 +157,11 @@ export class SignedIn implements FeedHandler {
     batch(() => {
       if (this.conversations.apply(event)) this.refresh('conversations');
       if (this.unread.apply(event)) this.refresh('unread');
+      if (this.rooms.apply(event)) this.refresh('rooms');
+      this.profiles.apply(event);
       for (const timeline of this.timelines) timeline.apply(event);
     });
+    if (event.event.case === 'message') this.notifier.take(event.event.value);
     const { requestId } = event;
     if (event.event.case === 'message' && requestId !== '' && this.tabs.isLeader.peek()) void this.outbox.settle(requestId);
   }
@@ -149,14 +183,15 @@ export class SignedIn implements FeedHandler {
     void (async () => {
       for (let failures = 0; reload === this.reloads && !this.over.signal.aborted; ++failures) {
         try {
-          const [unread, conversations] = await Promise.all([this.unread.load(), this.conversations.load()]);
-          const asOf = earlier(unread.position, conversations.position);
+          const [unread, conversations, rooms] = await Promise.all([this.unread.load(), this.conversations.load(), this.rooms.load()]);
+          const asOf = earlier(earlier(unread.position, conversations.position), rooms.position);
           if (reload !== this.reloads || this.over.signal.aborted) return;
           if (asOf >= notBefore && this.feed.hasAllSince(asOf)) {
             this.feed.startAt(asOf, unread.clusterId);
             for (const timeline of this.timelines) void timeline.refresh();
             if (!unread.isWhole) this.refreshLater('unread');
             if (!conversations.isWhole) this.refreshLater('conversations');
+            if (!rooms.isWhole) this.refreshLater('rooms');
             return;
           }
         } catch (error) {
@@ -180,7 +215,7 @@ export class SignedIn implements FeedHandler {
 
   // An answer that failed, or that lacks something, is asked for again.
   private async look(list: List): Promise<void> {
-    const reading: Promise<Read> = list === 'unread' ? this.unread.load() : this.conversations.load();
+    const reading: Promise<Read> = this[list].load();
     const isWhole = await reading.then((read) => read.isWhole, () => false);
     if (!isWhole) this.refreshLater(list);
   }

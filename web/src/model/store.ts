@@ -1,5 +1,6 @@
 // What outlives a reload, in IndexedDB: the outbox, and the last page of conversations for a start without a node.
 // Where there is no IndexedDB it lives as long as the page.
+import type { Quoted } from './contract';
 
 export interface OutboxEntry {
   readonly sequence: number; // given by the store: the order of sending, over all tabs
@@ -7,6 +8,8 @@ export interface OutboxEntry {
   readonly account: string; // account ids as decimal strings: IndexedDB knows no bigint keys
   readonly recipient: string;
   readonly recipientId?: string;
+  readonly roomId?: string; // then `recipient` only names it
+  readonly replyTo?: Quoted;
   readonly body: string;
   // Made at the first attempt and stored before it: whoever finds it asks again under the same one.
   readonly requestId?: string;

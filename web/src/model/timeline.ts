@@ -7,13 +7,17 @@ import { AccountService, ListMessagesResponseSchema, MessageService, type Messag
 import type { Caller } from '../api/caller';
 import { pause } from '../api/caller';
 import { CallError } from '../api/errors';
-import { kMaxShownMessages, type Outcome, type ShownMessage, type Timeline, type Unseen } from './contract';
+import { kMaxShownMessages, type Outcome, type Quoted, type ShownMessage, type Timeline, type Unseen } from './contract';
 import { peerOf, type Conversations } from './conversations';
+import { Excerpt } from './excerpt';
 import type { Feed } from './feed';
 import { MessageWindow } from './message_window';
+import { isRoom } from './names';
 import type { Outbox } from './outbox';
 import type { ReadMarks } from './read_marks';
-import { done, earlier, failure, plainWords, positionAsOf, type Reading } from './reading';
+import { done, earlier, failure, finished, kNewest, plainWords, positionAsOf, type Reading } from './reading';
+import type { RoomList } from './room_list';
+import type { RoomMarks } from './room_marks';
 import { ShownMessages } from './shown_messages';
 import type { OutboxEntry, Store } from './store';
 
@@ -25,7 +29,6 @@ const kMostLoadedAtOpening = 2_000;
 const kAgain_ms = 1_500;
 const kLongestAgain_ms = 6_000;
 const kKeep_ms = 300;
-const kNewest = 2n ** 64n;
 
 export interface TimelineWorld {
   readonly account: bigint;
@@ -35,6 +38,8 @@ export interface TimelineWorld {
   readonly outbox: Outbox;
   readonly conversations: Conversations;
   readonly readMarks: ReadMarks;
+  readonly rooms: Pick<RoomList, 'rows' | 'seat'>;
+  readonly roomMarks: RoomMarks;
   readonly unread: () => ReadonlyMap<bigint, number>;
   readonly feed: Pick<Feed, 'since' | 'hasAllSince'>;
   readonly draft: Signal<string>;
@@ -56,8 +61,10 @@ export class ConversationTimeline implements Timeline {
   readonly error = signal<string | null>(null);
   readonly newLineBefore = signal<string | null>(null);
   readonly draft: Signal<string>;
-  private readonly peerId = signal<bigint | undefined>(undefined);
+  readonly peerId = signal<bigint | undefined>(undefined);
   private readonly window = signal(MessageWindow.empty);
+  private readonly excerpt: Excerpt; // shown in place of the window, while it has one
+  private readonly roomId: bigint | undefined;
   private readonly shown: ShownMessages;
   // Those that were before the reader's eyes since it was opened: marking them read takes a moment, or is not wanted.
   private readonly seenHere = signal<ReadonlySet<bigint>>(new Set());
@@ -72,8 +79,8 @@ export class ConversationTimeline implements Timeline {
   private readonly stopKeeping: () => void;
   private readonly stopForgetting: () => void;
   private keepTimer: ReturnType<typeof setTimeout> | undefined;
-  readonly hasOlder = computed(() => this.window.value.hasOlder);
-  readonly hasNewer = computed(() => this.window.value.hasNewer);
+  readonly hasOlder = computed(() => (this.excerpt.window.value ?? this.window.value).hasOlder);
+  readonly hasNewer = computed(() => this.excerpt.window.value !== undefined || this.window.value.hasNewer);
   readonly messages = computed(() => this.show());
   readonly unseen = computed(() => this.countUnseen());
   readonly newBelow = computed(() => this.unseen.value.below);
@@ -84,12 +91,20 @@ export class ConversationTimeline implements Timeline {
   ) {
     this.peer = signal(peer.name);
     this.draft = world.draft;
-    this.shown = new ShownMessages(world.account, world.outbox.keys);
+    this.roomId = isRoom(peer.name) ? peer.conversationId : undefined;
+    const readUpTo = computed(() => world.rooms.seat(this.roomId ?? 0n)?.readUpTo ?? kNewest);
+    this.shown = new ShownMessages(world.account, world.outbox.keys, () => readUpTo.value);
+    this.excerpt = new Excerpt({
+      end: this.window,
+      page: (beyondId, newestFirst, pageSize) => this.page('', pageSize, beyondId, newestFirst),
+      onRead: (asOf) => { this.carryOn(asOf); },
+      onJoined: () => { this.olderToken = ''; },
+    });
     this.adopt(peer);
     // The row of the list knows a name that changed hands, and the id that a first message gave it.
     this.stopWatching = effect(() => {
       const id = this.conversationId.value;
-      const rows = world.conversations.rows.value;
+      const rows = (this.roomId === undefined ? world.conversations : world.rooms).rows.value;
       const row = id === undefined ? undefined : rows.find((each) => each.id === id);
       this.adopt(row ? { name: row.peer, ...(row.peerId === undefined ? {} : { id: row.peerId }) } : { name: this.peer.peek() });
       if (row?.peerGone) this.peerGone.value = true;
@@ -116,16 +131,19 @@ export class ConversationTimeline implements Timeline {
   // ---- loading ----
 
   async loadOlder(): Promise<void> {
+    if (this.excerpt.window.peek()) return this.extendExcerpt('older');
     if (this.window.peek().needsOlderPage && this.loading.peek() === null) await this.loadPage();
     this.window.value = this.window.peek().older();
   }
 
   loadNewer(): Promise<void> {
+    if (this.excerpt.window.peek()) return this.extendExcerpt('newer');
     this.window.value = this.window.peek().newer();
     return Promise.resolve();
   }
 
   jumpToNewest(): Promise<void> {
+    this.excerpt.leave();
     this.window.value = this.window.peek().newest();
     return Promise.resolve();
   }
@@ -136,8 +154,29 @@ export class ConversationTimeline implements Timeline {
     return Promise.resolve();
   }
 
+  async jumpTo(id: bigint): Promise<Outcome> {
+    if (this.window.peek().find(id)) this.excerpt.leave();
+    else if (!this.excerpt.window.peek()?.find(id)) {
+      const outcome = await finished(this.excerpt.open(id));
+      if (!outcome.ok) return outcome;
+    }
+    this.change((window) => (window.find(id) ? window.around(id) : window));
+    const isShown = this.messages.peek().some((message) => message.id === id);
+    return isShown ? done : { ok: false, unknown: false, reason: 'MESSAGE_NOT_FOUND', message: 'That message is gone, or from before you joined.' };
+  }
+
+  private async extendExcerpt(way: 'older' | 'newer'): Promise<void> {
+    if (this.loading.peek() !== null) return;
+    this.loading.value = way;
+    const outcome = await finished(this.excerpt[way]());
+    this.error.value = outcome.ok ? null : outcome.message;
+    if (!outcome.ok) await pause(kAgain_ms, this.over.signal);
+    this.loading.value = null;
+  }
+
   private showFirstUnread(first: Message): void {
     batch(() => {
+      this.excerpt.leave();
       this.window.value = this.window.peek().around(first.id);
       this.newLineBefore.value = this.shown.keyOf(first);
     });
@@ -163,6 +202,11 @@ export class ConversationTimeline implements Timeline {
     this.isCatchingUp = false;
   }
 
+  private carryOn(asOf: bigint): void {
+    for (const event of this.world.feed.since(asOf)) this.apply(event);
+    this.noteAsOf(asOf);
+  }
+
   private noteAsOf(position: bigint): void {
     if (this.world.feed.hasAllSince(position)) return;
     this.isBehind = true;
@@ -173,7 +217,7 @@ export class ConversationTimeline implements Timeline {
   private async reload(): Promise<boolean> {
     const load = ++this.loads;
     const { all } = this.window.peek();
-    const wanted = this.openedAt === undefined ? undefined : all[0]?.id; // what was recalled may be far up by now
+    const wanted = (): bigint | undefined => (this.openedAt === undefined ? undefined : this.window.peek().all[0]?.id); // what was recalled may be far up by now
     const unread = this.openedAt === undefined ? this.unreadCount : 0;
     let pageSize = Math.min(Math.max(unread + 10, all.length, kPageSize), kMostPageSize);
     try {
@@ -189,8 +233,9 @@ export class ConversationTimeline implements Timeline {
         messages.push(...answer.messages);
         token = answer.nextPageToken;
         pageSize = kMostPageSize;
-      } while (token !== '' && ((messages.at(-1)?.id ?? 0n) > (wanted ?? kNewest) || this.lacksUnread(messages, unread)));
+      } while (token !== '' && ((messages.at(-1)?.id ?? 0n) > (wanted() ?? kNewest) || this.lacksUnread(messages, unread)));
       this.replace(messages.reverse(), token, asOf ?? 0n);
+      await this.excerpt.reload();
       return true;
     } catch (error) {
       return this.loadFailed(error, load);
@@ -199,7 +244,8 @@ export class ConversationTimeline implements Timeline {
 
   // What is unread where reading marks it read: else nothing ever was, and there is no place to begin at.
   private get unreadCount(): number {
-    return this.world.readMarks.isWanted.peek() ? (this.world.unread().get(this.conversationId.peek() ?? 0n) ?? 0) : 0;
+    const id = this.conversationId.peek() ?? 0n;
+    return this.world.readMarks.isWanted.peek() ? (this.world.rooms.seat(id)?.unreadCount ?? this.world.unread().get(id) ?? 0) : 0;
   }
 
   // Whether the first unread one may still be further up than these, newest first. The count may not be known yet.
@@ -233,7 +279,7 @@ export class ConversationTimeline implements Timeline {
     const load = ++this.loads;
     this.loading.value = 'older';
     try {
-      const answer = await this.page(this.olderToken, kOlderPageSize);
+      const answer = await this.page(this.olderToken, kOlderPageSize, this.olderToken === '' ? this.window.peek().all[0]?.id : 0n);
       if (load !== this.loads || this.over.signal.aborted) return;
       batch(() => {
         const older = answer.messages.reverse();
@@ -244,9 +290,7 @@ export class ConversationTimeline implements Timeline {
         this.olderToken = answer.nextPageToken;
         this.error.value = null;
       });
-      const asOf = positionAsOf(answer.asOf);
-      for (const event of this.world.feed.since(asOf)) this.apply(event);
-      this.noteAsOf(asOf);
+      this.carryOn(positionAsOf(answer.asOf));
     } catch (error) {
       if (!(error instanceof CallError)) throw error;
       if (load === this.loads) this.error.value = plainWords(error);
@@ -256,10 +300,10 @@ export class ConversationTimeline implements Timeline {
     }
   }
 
-  private page(pageToken: string, pageSize: number) {
+  private page(pageToken: string, pageSize: number, beyondId = 0n, newestFirst = true) {
     const conversationId = this.conversationId.peek();
     const whose = conversationId === undefined ? { peer: this.peer.peek() } : { conversationId };
-    return this.world.reading.read(MessageService.method.listMessages, (stale) => ({ ...whose, newestFirst: true, pageSize, pageToken, stale }));
+    return this.world.reading.read(MessageService.method.listMessages, (stale) => ({ ...whose, newestFirst, beyondId, pageSize, pageToken, stale }));
   }
 
   private loadFailed(error: unknown, load: number): boolean {
@@ -364,6 +408,11 @@ export class ConversationTimeline implements Timeline {
       case 'message':
         this.take(event.event.value);
         return;
+      case 'messageChanged': {
+        const { message } = event.event.value;
+        if (message && message.conversationId === this.conversationId.peek()) this.change((window) => window.withChanged(message));
+        return;
+      }
       case 'read':
         this.markRead(event.event.value.messageIds);
         return;
@@ -374,7 +423,7 @@ export class ConversationTimeline implements Timeline {
         if (event.event.value.accountId !== this.peerId.peek()) return;
         this.peerGone.value = true;
         // What it had received is hidden from both parties.
-        this.drop(this.window.peek().all.filter((message) => message.senderId === this.world.account).map((message) => message.id));
+        this.drop(this.loaded.filter((message) => message.senderId === this.world.account).map((message) => message.id));
         return;
       default:
         return;
@@ -394,19 +443,29 @@ export class ConversationTimeline implements Timeline {
   }
 
   markRead(ids: readonly bigint[]): void {
-    this.window.value = this.window.peek().withRead(new Set(ids));
+    this.change((window) => window.withRead(new Set(ids)));
   }
 
   private drop(ids: readonly bigint[]): void {
-    this.window.value = this.window.peek().without(new Set(ids));
+    this.change((window) => window.without(new Set(ids)));
+  }
+
+  private change(changed: (window: MessageWindow) => MessageWindow): void {
+    const excerpt = this.excerpt.window.peek();
+    this.window.value = changed(this.window.peek());
+    if (excerpt) this.excerpt.window.value = changed(excerpt);
+  }
+
+  private get loaded(): readonly Message[] {
+    return [...(this.excerpt.window.peek()?.all ?? []), ...this.window.peek().all];
   }
 
   // ---- what is shown ----
 
   private show(): readonly ShownMessage[] {
-    const window = this.window.value;
+    const window = this.excerpt.window.value ?? this.window.value;
     const shown = window.shown.map((message) => this.shown.ofMessage(message));
-    if (window.hasNewer) return shown;
+    if (this.hasNewer.value) return shown;
     const committed = new Set(window.all.slice(-kMaxShownMessages).map((message) => this.shown.keyOf(message)));
     const waiting = this.world.outbox.entries.value
       .filter((entry) => this.isOurs(entry) && !committed.has(entry.key))
@@ -423,22 +482,25 @@ export class ConversationTimeline implements Timeline {
   private countUnseen(): Unseen {
     const { all, first, last } = this.window.value;
     const count = (messages: readonly Message[]): number => messages.filter((message) => this.isUnseen(message)).length;
+    if (this.excerpt.window.value) return { above: 0, shown: new Set(), below: count(all) };
     const shown = all.slice(first, last).filter((message) => this.isUnseen(message)).map((message) => this.shown.keyOf(message));
     return { above: count(all.slice(0, first)), shown: new Set(shown), below: count(all.slice(last)) };
   }
 
   private isOurs(entry: OutboxEntry): boolean {
+    if (entry.roomId !== undefined) return entry.roomId === this.roomId?.toString();
     const id = this.peerId.value;
     return entry.recipientId === undefined || id === undefined ? entry.recipient === this.peer.value && !this.peerGone.value : entry.recipientId === id.toString();
   }
 
   // ---- acts ----
 
-  send(body: string): void {
+  send(body: string, replyTo?: Quoted): void {
     if (body === '') return;
     this.draft.value = '';
     void this.jumpToNewest();
-    this.world.outbox.add(this.peer.peek(), this.peerId.peek(), body).catch(() => {
+    const more = { ...(this.roomId !== undefined && { roomId: this.roomId.toString() }), ...(replyTo && { replyTo }) };
+    this.world.outbox.add(this.peer.peek(), this.peerId.peek(), body, more).catch(() => {
       // It was not kept, so it was not sent: the text is given back.
       this.draft.value = body;
       this.error.value = 'The browser could not save this message, so it was not sent. Try again.';
@@ -457,7 +519,7 @@ export class ConversationTimeline implements Timeline {
     const wanted = new Set(keys);
     const { token } = this.world.caller; // of the account whose messages these are, however long it takes
     for (const key of keys) await this.world.outbox.discard(key);
-    const ids = this.window.peek().all.filter((message) => wanted.has(this.shown.keyOf(message))).map((message) => message.id);
+    const ids = this.loaded.filter((message) => wanted.has(this.shown.keyOf(message))).map((message) => message.id);
     for (let at = 0; at < ids.length; at += kMostIds) {
       const messageIds = ids.slice(at, at + kMostIds);
       this.world.readMarks.forget(messageIds);
@@ -476,15 +538,18 @@ export class ConversationTimeline implements Timeline {
   }
 
   seen(ids: readonly bigint[]): void {
+    // What was recalled is shown from its end, and in a room a mark there would cover all that is unread above.
+    if (this.roomId !== undefined && this.openedAt === undefined) return;
     const wanted = new Set(ids);
-    const unread = this.window.peek().all.filter((message) => wanted.has(message.id) && this.shown.isUnread(message)).map((message) => message.id);
+    const unread = this.loaded.filter((message) => wanted.has(message.id) && this.shown.isUnread(message)).map((message) => message.id);
     if (unread.some((id) => !this.seenHere.peek().has(id))) this.seenHere.value = new Set([...this.seenHere.peek(), ...unread]);
-    this.world.readMarks.add(unread);
+    if (this.roomId === undefined) this.world.readMarks.add(unread);
+    else if (this.world.readMarks.isWanted.peek()) this.world.roomMarks.add(this.roomId, unread.at(-1) ?? 0n);
   }
 
   skipUnread(): void {
     const { all } = this.window.peek();
-    const isAbove = this.olderToken !== '' && this.mayBeUnreadAbove(all, this.unreadCount - this.countUnread(all));
+    const isAbove = this.roomId === undefined && this.olderToken !== '' && this.mayBeUnreadAbove(all, this.unreadCount - this.countUnread(all));
     const above = isAbove ? this.unreadAbove() : undefined;
     this.seen(all.filter((message) => this.isUnseen(message)).map((message) => message.id));
     if (above) void this.world.readMarks.addAll(above);

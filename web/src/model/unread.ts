@@ -1,57 +1,47 @@
 // How many messages are unread in each conversation: read from a node, then counted on by the events that came later.
 import { computed, signal } from '@preact/signals';
-import { create, fromBinary, toBinary } from '@bufbuild/protobuf';
 
 import { GetUnreadCountsResponseSchema, MessageService, type Message, type WatchResponse } from '../gen/parley/v1/api_pb';
 import type { Feed } from './feed';
+import { Kept } from './kept';
 import { earlier, positionAsOf, type Read, type Reading } from './reading';
 import type { Store } from './store';
 
 const kPageSize = 500;
 const kMostPages = 20;
-const kKeep_ms = 300;
+
+const mayLower = (event: WatchResponse['event']): boolean => event.case === 'read' || event.case === 'deleted' || event.case === 'accountGone';
 
 export class Unread {
   readonly counts = signal<ReadonlyMap<bigint, number>>(new Map()); // by conversation
   readonly total = computed(() => [...this.counts.value.values()].reduce((sum, count) => sum + count, 0));
   private asOf = 0n; // of the answer, and the events after it
   private loads = 0;
-  private keepTimer: ReturnType<typeof setTimeout> | undefined;
+  private readonly kept;
 
   constructor(
     private readonly reading: Reading,
     private readonly account: bigint,
     private readonly feed: Pick<Feed, 'since' | 'hasAllSince'>,
-    private readonly store: Store,
-  ) {}
+    store: Store,
+  ) {
+    const counts = () => [...this.counts.peek()].map(([conversationId, unreadCount]) => ({ conversationId, unreadCount }));
+    this.kept = new Kept(store, `${account.toString()}.unread`, GetUnreadCountsResponseSchema, () => ({ counts: counts() }));
+  }
 
   close(): void {
-    if (this.keepTimer !== undefined) this.keep();
+    this.kept.close();
   }
 
   // What was there when the page was last used.
   async recall(): Promise<void> {
-    const bytes = await this.store.kept(this.keptName);
-    if (!bytes || this.asOf > 0n) return;
-    const { counts } = fromBinary(GetUnreadCountsResponseSchema, bytes);
-    this.counts.value = new Map(counts.map((each) => [each.conversationId, each.unreadCount]));
-  }
-
-  private get keptName(): string {
-    return `${this.account.toString()}.unread`;
+    const kept = await this.kept.recall();
+    if (kept && this.asOf === 0n) this.counts.value = new Map(kept.counts.map((each) => [each.conversationId, each.unreadCount]));
   }
 
   private show(counts: ReadonlyMap<bigint, number>): void {
     this.counts.value = counts;
-    this.keepTimer ??= setTimeout(() => { this.keep(); }, kKeep_ms);
-  }
-
-  private keep(): void {
-    clearTimeout(this.keepTimer);
-    this.keepTimer = undefined;
-    const counts = [...this.counts.peek()].map(([conversationId, unreadCount]) => ({ conversationId, unreadCount }));
-    const bytes = toBinary(GetUnreadCountsResponseSchema, create(GetUnreadCountsResponseSchema, { counts }));
-    this.store.keep(this.keptName, bytes).catch(() => undefined);
+    this.kept.changed();
   }
 
   // Says as of when, and of which cluster.
@@ -75,7 +65,7 @@ export class Unread {
     const events = this.feed.since(position);
     for (const { event } of events) {
       if (event.case === 'message') this.count(counts, event.value);
-      else isWhole = false;
+      else if (mayLower(event)) isWhole = false;
     }
     // One that lacks something, and is older than what is there, would only roll it back.
     if (load === this.loads && (position > this.asOf || isWhole)) {
@@ -90,7 +80,7 @@ export class Unread {
   apply(event: WatchResponse): boolean {
     if (event.position <= this.asOf) return false;
     this.heard(event);
-    if (event.event.case !== 'message') return true;
+    if (event.event.case !== 'message') return mayLower(event.event);
     const counts = new Map(this.counts.peek());
     if (this.count(counts, event.event.value)) this.show(counts);
     return false;

@@ -1,7 +1,29 @@
+// How people and rooms are pictured and named.
+import { isRoom } from '../model/names';
+import { LockIcon } from './icons';
 import { colourOf, initialsOf } from './lib/avatar';
+import { useProfile } from './team';
+
+interface Named { readonly name: string; readonly id?: bigint | undefined }
+
+interface AvatarProps extends Named {
+  readonly size: number;
+  readonly gone?: boolean;
+  readonly locked?: boolean | undefined;         // a private room
+}
 
 // Decoration: the name stands beside it. The letters are drawn by the style sheet, so that they are no text of the page.
-export function Avatar({ name, size, gone = false }: { readonly name: string; readonly size: number; readonly gone?: boolean }) {
+export function Avatar({ name, id, size, gone = false, locked = false }: AvatarProps) {
+  const profile = useProfile(id);
   const measures = { width: `${String(size)}px`, height: `${String(size)}px`, fontSize: `${String(Math.round(size * 0.4))}px` };
-  return <span class={`avatar avatar-${String(colourOf(name))}${gone ? ' avatar-gone' : ''}`} style={measures} data-initials={initialsOf(name)} aria-hidden="true" />;
+  if (isRoom(name)) return <span class="avatar avatar-room" style={measures} data-initials={locked ? '' : '#'} aria-hidden="true">{locked && <LockIcon />}</span>;
+  const state = gone ? ' avatar-gone' : profile?.online ? ' avatar-online' : '';
+  return <span class={`avatar avatar-${String(colourOf(name))}${state}`} style={measures} data-initials={initialsOf(profile?.displayName || name)} aria-hidden="true" />;
+}
+
+// Anybody may take any display name, so the account's stands beside it, and is the last to be cut.
+export function Name({ name, id }: Named) {
+  const displayName = useProfile(id)?.displayName;
+  if (isRoom(name)) return <><span class="vh">#</span><bdi>{name.slice(1)}</bdi></>;
+  return displayName ? <span class="names"><bdi>{displayName}</bdi> <span class="account-name">{name}</span></span> : <>{name}</>;
 }

@@ -1,15 +1,41 @@
-// Before the first conversation: how one begins, and how others come. It stands in the list on a phone, else beside it.
-import { useView } from './view';
+// Before the first conversation: the steps into a team, and how others come. It stands in the list on a phone, else beside it.
+import { Entry, useAnswer } from './asking';
+import { SmallButton } from './controls';
+import { isThisMachine, pageAddress } from './lib/place';
+import { useProfile, useTeam } from './team';
+import { useView, type DialogName } from './view';
 
-const isThisMachine = (): boolean => /^(?:localhost|127\..*|\[::1\])$/u.test(location.hostname);
-
-export function Beginning() {
-  const view = useView();
+export function HowOthersCome() {
+  const { app: { access }, dialog } = useView();
+  // An admin may have changed it in that dialog.
+  const registration = useAnswer(() => (isThisMachine() ? undefined : access.registration()), [dialog.value === 'invitations']);
   return (
     <>
-      <p>Find somebody by name and write the first message.</p>
-      <button type="button" class="button button-main" onClick={() => { view.dialog.value = 'switcher'; }}>Find people</button>
-      {!isThisMachine() && <p class="invitation">Others can join at <span class="mono">{location.href.replace(/[?#].*/u, '')}</span></p>}
+      {access.admin.value && <p>You are an admin of this chat. <button type="button" class="text-button" onClick={() => { dialog.value = 'invitations'; }}>Invite people</button></p>}
+      {registration === 'open' && <p class="invitation">Others can join at <span class="mono">{pageAddress()}</span></p>}
+      {registration === 'invitation' && !access.admin.value && <p class="invitation">Somebody missing? An admin can invite them.</p>}
+    </>
+  );
+}
+
+export function Beginning() {
+  const { dialog } = useView();
+  const { me, rooms } = useTeam();
+  const name = useProfile(me)?.displayName;
+  const known = useAnswer(() => rooms.browse(), [dialog.value === 'rooms']);
+  const step = (title: string, detail: string, action: string, opens: DialogName) => (
+    <Entry title={title} details={[detail]}><SmallButton click={() => { dialog.value = opens; }}>{action}</SmallButton></Entry>
+  );
+  return (
+    <>
+      <ul class="entries steps">
+        {step('Say who you are', name ? `Others see you as ${name}.` : 'So that others know you by your real name.', 'Edit profile', 'profile')}
+        {known?.ok && known.value.length === 0
+          ? step('Open the first room', 'One for everybody, then one for each subject.', 'Create a room', 'new_room')
+          : step('Join your team', 'Rooms are where everybody talks.', 'Browse rooms', 'rooms')}
+        {step('Write to one person', 'Only the two of you see it.', 'Find people', 'switcher')}
+      </ul>
+      <HowOthersCome />
     </>
   );
 }

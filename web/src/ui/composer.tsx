@@ -1,12 +1,20 @@
 // Where a message is written. The draft belongs to the model: it outlives this view, a reload and the node.
 import { useEffect, useLayoutEffect, useRef } from 'preact/hooks';
-import type { Timeline } from '../model/contract';
-import { SendIcon } from './icons';
+import { useAction } from './asking';
+import { exactNow } from './clock';
+import { IconButton, Problem } from './controls';
+import { CloseIcon, EditIcon, ReadIcon, ReplyIcon, SendIcon } from './icons';
 import { isBlank } from './lib/blank';
 import { bodySize } from './lib/bytes';
-import { meaningOfEnter } from './lib/keys';
+import { isChoosing, meaningOfEnter } from './lib/keys';
 import { withLineBreaks } from './lib/line_breaks';
+import { powersOver } from './lib/powers';
 import { plural } from './lib/words';
+import { useMentioning } from './mentioning';
+import type { Task } from './message_actions';
+import type { MessageListProps } from './message_list';
+import { Quote } from './quote';
+import { useTeam } from './team';
 import { useView } from './view';
 
 const isTouch = (): boolean => matchMedia('(pointer: coarse)').matches;
@@ -19,15 +27,29 @@ function Note({ draft }: { readonly draft: string }) {
     : <span>{plural(size.leftCharacters, 'character', 'characters')} left</span>;
 }
 
-export function Composer({ timeline, sent }: { readonly timeline: Timeline; readonly sent: () => void }) {
-  const view = useView();
-  const input = useRef<HTMLTextAreaElement>(null);
-  const draft = timeline.draft.value;
-  const connection = view.app.connection.value.kind;
-  const over = bodySize(draft).kind === 'over';
-  const empty = isBlank(draft);
-  const focusRequest = view.composerFocus.value;
+function TaskLine({ task, cancel }: { readonly task: Task; readonly cancel: () => void }) {
+  return (
+    <div class="task">
+      {task.edited ? <EditIcon /> : <ReplyIcon />}
+      <div class="quote" id="composer-task">{task.edited ? <b>Editing your message</b> : <><span class="vh">Replying to </span><Quote of={task.about} /></>}</div>
+      <IconButton label="Cancel" click={cancel}><CloseIcon /></IconButton>
+    </div>
+  );
+}
 
+function typedText(box: HTMLTextAreaElement): string {
+  const text = withLineBreaks(box.value);
+  if (text !== box.value) {
+    const { selectionStart, selectionEnd } = box; // a break is one character for another: the cursor stays where it is
+    box.value = text;
+    box.setSelectionRange(selectionStart, selectionEnd);
+  }
+  return text;
+}
+
+function useBox(draft: string, task: Task | null) {
+  const input = useRef<HTMLTextAreaElement>(null);
+  const focusRequest = useView().composerFocus.value;
   // Grows with its text: the height that the text asks for is known only when the box does not hold it open.
   useLayoutEffect(() => {
     const box = input.current;
@@ -39,43 +61,69 @@ export function Composer({ timeline, sent }: { readonly timeline: Timeline; read
     box.form.style.height = '';
   }, [draft]);
   // On a phone a focused composer opens the keyboard over half of what one came to read.
-  useEffect(() => { if (matchMedia('(hover: hover)').matches) input.current?.focus(); }, [focusRequest, timeline]);
+  useEffect(() => { if (matchMedia('(hover: hover)').matches) input.current?.focus(); }, [focusRequest]);
+  useLayoutEffect(() => { if (task) input.current?.focus(); }, [task]);
+  return input;
+}
 
+export function Composer({ timeline, room, actions, rules }: MessageListProps) {
+  const connection = useView().app.connection.value.kind;
+  const { messages } = useTeam();
+  const task = actions.task.value;
+  const text = task?.edited ?? timeline.draft;
+  const draft = text.value;
+  const input = useBox(draft, task);
+  const mentioning = useMentioning(task?.edited ? undefined : room, text, input); // an edit mentions nobody anew
+  const saving = useAction();
+  const saved = useRef<Task | null>(null);       // whose problem that is
+  const over = bodySize(draft).kind === 'over';
+  const empty = isBlank(draft);
+  const verb = task?.edited ? 'Save' : 'Send';
+
+  const endTask = (): void => { if (actions.task.peek() === task) actions.task.value = null; input.current?.focus(); };
   const send = (): void => {
     if (empty || over) return;
-    timeline.send(withLineBreaks(draft));
-    sent();
-    input.current?.focus();
+    if (task?.edited) {
+      saved.current = task;
+      saving.run(() => messages.edit(task.about.messageId, draft), endTask);
+      return;
+    }
+    timeline.send(withLineBreaks(draft), task?.about);
+    endTask();
+  };
+  const takesForTask = ({ key, altKey }: KeyboardEvent): boolean => {
+    const last = key === 'ArrowUp' && !altKey && draft === '' && !task ? timeline.messages.peek().findLast(({ mine }) => mine) : undefined;
+    if (last && powersOver(last, rules, exactNow()).edit) actions.edit(last);
+    else if (key === 'Escape' && task) endTask();
+    else return false;
+    return true;
   };
   const keys = (event: KeyboardEvent & { readonly currentTarget: HTMLTextAreaElement }): void => {
     const meaning = event.key === 'Enter' ? meaningOfEnter(event, isTouch()) : 'nothing';
     const box = event.currentTarget;
-    if (meaning === 'send') {
+    if (!isChoosing(event) && (mentioning.takes(event) || takesForTask(event))) {
+      event.preventDefault();
+      event.stopPropagation();
+    } else if (meaning === 'send') {
       event.preventDefault();
       send();
     } else if (meaning === 'new_line' && event.altKey) { // not all browsers make one then
       event.preventDefault();
       box.setRangeText('\n', box.selectionStart, box.selectionEnd, 'end');
-      timeline.draft.value = box.value;
+      text.value = box.value;
     }
-  };
-  const typed = (event: Event & { readonly currentTarget: HTMLTextAreaElement }): void => {
-    const box = event.currentTarget;
-    const text = withLineBreaks(box.value);
-    if (text !== box.value) {
-      const { selectionStart, selectionEnd } = box; // a break is one character for another: the cursor stays where it is
-      box.value = text;
-      box.setSelectionRange(selectionStart, selectionEnd);
-    }
-    timeline.draft.value = text;
   };
   return (
     <form class="composer" aria-label="Write a message" onSubmit={(event) => { event.preventDefault(); send(); }}>
+      {task && saved.current === task && <Problem text={saving.problem} />}
+      {task && <TaskLine task={task} cancel={endTask} />}
       <div class={over ? 'composer-box composer-over' : 'composer-box'}>
-        <textarea ref={input} rows={1} value={draft} dir="auto" enterkeyhint={isTouch() ? 'enter' : 'send'} aria-label={`Message to ${timeline.peer.value}`} aria-describedby="composer-note" aria-invalid={over}
+        {mentioning.list}
+        <textarea ref={input} rows={1} value={draft} dir="auto" enterkeyhint={isTouch() ? 'enter' : 'send'} aria-label={`Message to ${timeline.peer.value}`} aria-describedby={task ? 'composer-task composer-note' : 'composer-note'} aria-invalid={over}
           placeholder={connection === 'live' || connection === 'connecting' ? `Message ${timeline.peer.value}` : 'Keep writing. It will be sent later.'}
-          onKeyDown={keys} onInput={typed} />
-        <button type="submit" class="send" aria-label="Send" data-tip={isTouch() ? 'Send' : 'Send (Enter)'} disabled={empty || over}><SendIcon /></button>
+          onKeyDown={keys} onInput={({ currentTarget: box }) => { text.value = typedText(box); mentioning.typedAt(box.selectionEnd); }}
+          onBlur={mentioning.close} onClick={mentioning.close} {...mentioning.attributes} />
+        <button type="submit" class="send" aria-label={verb} data-tip={isTouch() ? verb : `${verb} (Enter)`} disabled={empty || over}>{task?.edited ? <ReadIcon /> : <SendIcon />}</button>
       </div>
       <div class="composer-note" id="composer-note" aria-live="polite"><Note draft={draft} /></div>
     </form>

@@ -1,58 +1,70 @@
 // The open conversation: head, log, composer.
 import { useSignalEffect } from '@preact/signals';
-import { useEffect, useMemo, useState } from 'preact/hooks';
-import type { ShownMessage, Timeline } from '../model/contract';
+import { useEffect, useMemo } from 'preact/hooks';
+import { isRoom } from '../model/names';
+import type { Room } from '../model/team';
 import { Beginning } from './beginning';
 import { Composer } from './composer';
-import { ConfirmDialog } from './dialog';
-import { Avatar } from './avatar';
-import { BackIcon, ClusterIcon, Logo } from './icons';
-import { copyText } from './lib/copy';
+import { Avatar, Name } from './avatar';
+import { IconButton } from './controls';
+import { BackIcon, ClusterIcon, Logo, PeopleIcon, PinIcon } from './icons';
 import { kCommandKey } from './lib/keys';
-import { withLineBreaks } from './lib/line_breaks';
-import { MessageList } from './message_list';
-import type { MessageActions } from './message';
-import { useView, type Opened, type View } from './view';
+import { rulesOf } from './lib/powers';
+import { roomSummary } from './lib/words';
+import { actionsFor } from './message_actions';
+import { MessageDialog } from './message_dialogs';
+import { MessageList, type MessageListProps } from './message_list';
+import { RoomDoor } from './room_browser';
+import { RoomDetails } from './room_details';
+import { AddPeople } from './room_members';
+import { Pins } from './search';
+import { useProfile, useTeam } from './team';
+import { useView, type Opened } from './view';
 
-function actionsFor(view: View, timeline: Timeline, askDelete: (message: ShownMessage) => void): MessageActions {
-  return {
-    copy: (message) => {
-      void copyText(withLineBreaks(message.body)).then((isCopied) => { view.say(isCopied ? 'Copied.' : 'The browser does not let the page copy. Select the text instead.'); });
-    },
-    askDelete,
-    retry: (key) => { timeline.retry(key); },
-    discard: (key) => { timeline.discard(key); },
-  };
-}
-
-async function remove(view: View, timeline: Timeline, message: ShownMessage): Promise<void> {
-  const outcome = await timeline.remove([message.key]);
-  view.say(outcome.ok ? 'Deleted from your view.' : outcome.message);
-}
-
-function Head({ timeline }: { readonly timeline: Timeline }) {
+function Head({ timeline, room }: MessageListProps) {
   const view = useView();
+  const peer = { name: timeline.peer.value, id: timeline.peerId.value };
+  const profile = useProfile(peer.id);
   const gone = timeline.peerGone.value;
   const wasHere = gone && timeline.conversationId.value !== undefined; // else an address has a name that nobody has
+  const state = room ? roomSummary(room) : wasHere ? 'Account deleted' : view.isSelf(peer.name) ? 'Notes to yourself' : profile?.online ? 'Online' : '';
+  const about = room?.topic ?? profile?.about ?? '';
   return (
     <header class="bar">
       <button type="button" class="icon-button only-narrow" aria-label="Back to the conversations" onClick={() => { view.closeConversation(); }}><BackIcon /></button>
-      <Avatar name={timeline.peer.value} size={32} gone={gone} />
+      <Avatar {...peer} size={32} gone={gone} locked={room?.byInvitation} />
       <div class="bar-title">
-        <h2 dir="auto">{timeline.peer.value}</h2>
-        {wasHere && <div class="bar-sub">Account deleted</div>}
-        {!gone && view.isSelf(timeline.peer.value) && <div class="bar-sub">Notes to yourself</div>}
+        <h2><Name {...peer} /></h2>
+        <div class="bar-sub">{state}{state !== '' && about !== '' && ' · '}<bdi>{about}</bdi></div>
       </div>
+      {timeline.conversationId.value !== undefined && <IconButton label="Pinned messages" click={() => { view.dialog.value = 'pins'; }}><PinIcon /></IconButton>}
+      {room && <IconButton label="Members and details" click={() => { view.dialog.value = 'room'; }}><PeopleIcon /></IconButton>}
       <button type="button" class="icon-button" aria-label="Cluster" data-tip="The cluster" aria-pressed={view.clusterShown.value} onClick={() => { view.toggleCluster(); }}><ClusterIcon /></button>
     </header>
   );
 }
 
-export function Conversation({ opened }: { readonly opened: Opened }) {
+function OwnDialog({ timeline, room }: MessageListProps) {
+  const conversationId = timeline.conversationId.value;
+  const { dialog } = useView();
+  // Else it would open again over the next conversation.
+  useEffect(() => () => { if (['pins', 'room', 'add_people'].includes(dialog.peek() ?? '')) dialog.value = null; }, [dialog]);
+  switch (dialog.value) {
+    case 'pins': return conversationId === undefined ? null : <Pins conversationId={conversationId} />;
+    case 'room': return room ? <RoomDetails room={room} /> : null;
+    case 'add_people': return room ? <AddPeople room={room} /> : null;
+    default: return null;
+  }
+}
+
+function Conversation({ opened, room }: { readonly opened: Opened; readonly room?: Room }) {
+  const { messages } = useTeam();
   const view = useView();
   const timeline = useMemo(() => view.app.open(opened.peer), [view, opened.visit]);
-  const [doomed, setDoomed] = useState<ShownMessage | null>(null);
-  const actions = useMemo(() => actionsFor(view, timeline, setDoomed), [view, timeline]);
+  const actions = useMemo(() => actionsFor(view, messages, timeline), [view, timeline]);
+  const gone = timeline.peerGone.value;
+  const rules = useMemo(() => rulesOf(room, gone), [room?.archived, room?.owner, gone]);
+  const props = { timeline, room, actions, rules };
   useEffect(() => () => { timeline.close(); }, [timeline]);
   useSignalEffect(() => {
     const id = timeline.conversationId.value;
@@ -60,27 +72,30 @@ export function Conversation({ opened }: { readonly opened: Opened }) {
   });
   return (
     <>
-      <Head timeline={timeline} />
-      <MessageList timeline={timeline} actions={actions} />
-      {timeline.peerGone.value
-        ? timeline.conversationId.value !== undefined && <div class="gone">This account was deleted. You can still read the conversation.</div>
-        : <Composer timeline={timeline} sent={() => { if (timeline.hasNewer.peek()) void timeline.jumpToNewest(); }} />}
-      {doomed !== null && (
-        <ConfirmDialog title="Delete this message?" action="Delete" close={() => { setDoomed(null); }} confirm={() => { void remove(view, timeline, doomed); }}
-          text={view.isSelf(timeline.peer.value) ? "You can't undo this." : `It disappears from your view for good. ${timeline.peer.value} keeps their copy.`} />
-      )}
+      <Head {...props} />
+      <MessageList {...props} />
+      {!rules.isClosed && <Composer {...props} />}
+      {gone && timeline.conversationId.value !== undefined && <div class="gone">This account was deleted. You can still read the conversation.</div>}
+      {room?.archived && <div class="gone">This room is archived. An owner can bring it back.</div>}
+      <MessageDialog actions={actions} rules={rules} peer={timeline.peer.value} />
+      <OwnDialog {...props} />
     </>
   );
 }
 
+function OpenRoom({ opened }: { readonly opened: Opened }) {
+  const room = useView().app.conversations.value.find((row) => row.id === opened.peer.conversationId)?.room;
+  return room ? <Conversation opened={opened} room={room} /> : <RoomDoor peer={opened.peer} />;
+}
+
 function NothingOpen() {
   const { app } = useView();
-  const isNew = app.conversationsLoaded.value && app.conversations.value.length === 0;
+  const isNew = useTeam().rooms.isLoaded.value && app.conversationsLoaded.value && app.conversations.value.length === 0;
   return (
     <div class="empty">
       <Logo size={44} />
       <h2>{isNew ? 'Welcome to Parley' : 'No conversation is open'}</h2>
-      {isNew ? <Beginning /> : <p>Choose one on the left<span class="with-keys">, or press <kbd class="kbd">{kCommandKey}</kbd> <kbd class="kbd">K</kbd> to find somebody by name</span>.</p>}
+      {isNew ? <Beginning /> : <p>Choose one on the left<span class="with-keys">, or press <kbd class="kbd">{kCommandKey}</kbd> <kbd class="kbd">K</kbd> to find a room or a person</span>.</p>}
     </div>
   );
 }
@@ -88,9 +103,10 @@ function NothingOpen() {
 export function MainPane() {
   const view = useView();
   const opened = view.opened.value;
+  const Open = isRoom(opened?.peer.name ?? '') ? OpenRoom : Conversation;
   return (
     <section class="main-pane" aria-label="Conversation">
-      {opened !== null ? <Conversation key={opened.visit} opened={opened} /> : <NothingOpen />}
+      {opened !== null ? <Open key={opened.visit} opened={opened} /> : <NothingOpen />}
     </section>
   );
 }

@@ -1,22 +1,33 @@
 // The list of conversations, with what stands above and below it.
 import { useEffect, useRef } from 'preact/hooks';
 import type { ConversationRow } from '../model/contract';
-import { Avatar } from './avatar';
+import { pathOf } from '../model/names';
+import { Avatar, Name } from './avatar';
 import { Beginning } from './beginning';
-import { HelpIcon, Logo, MarkDrawing, SearchIcon, SettingsIcon } from './icons';
+import { IconButton } from './controls';
+import { HelpIcon, Logo, MarkDrawing, PeopleIcon, PlusIcon, SearchIcon, SettingsIcon } from './icons';
 import { nowSignal } from './clock';
 import { kCommandKey } from './lib/keys';
+import { plainText, spansOf } from './lib/markdown';
 import { fullLabel, rowLabel } from './lib/times';
 import { badgeText } from './lib/words';
+import { ManageButtons } from './manage';
+import { NotificationOffer } from './notifications';
+import { NameOffer } from './profile';
 import { useView } from './view';
+
+const kManyRooms = 5;                            // more get one line each, or they would push the people out of sight
 
 function Row({ row }: { readonly row: ConversationRow }) {
   const view = useView();
   const now = nowSignal.value;
+  const { room } = row;
+  const quiet = room?.archived ? 'archived' : room?.muted ? 'muted' : undefined;
+  const writer = row.lastMine ? 'You' : row.lastSender;
   return (
     <li>
       <a
-        class={row.unread > 0 ? 'conversation-row row-unread' : 'conversation-row'} href={`#/with/${encodeURIComponent(row.peer)}`}
+        class={row.unread > 0 ? 'conversation-row row-unread' : quiet ? 'conversation-row row-quiet' : 'conversation-row'} href={`#/${pathOf(row.peer)}`}
         aria-current={view.isOpen(row) ? 'true' : undefined}
         onClick={(event) => {
           if (event.metaKey || event.ctrlKey || event.shiftKey) return;
@@ -24,12 +35,17 @@ function Row({ row }: { readonly row: ConversationRow }) {
           view.openRow(row);
         }}
       >
-        <Avatar name={row.peer} size={40} gone={row.peerGone} />
-        <span class="row-name" dir="auto">{row.peer}{row.peerGone ? <span class="vh">, account deleted</span> : view.isSelf(row.peer) && <span class="row-self"> (you)</span>}</span>
+        <Avatar name={row.peer} id={row.peerId} locked={room?.byInvitation} size={40} gone={row.peerGone} />
+        <span class="row-name">
+          <Name name={row.peer} id={row.peerId} />{quiet && <span class="row-self"> ({quiet})</span>}
+          {room?.byInvitation && <span class="vh">, private</span>}
+          {row.peerGone ? <span class="vh">, account deleted</span> : view.isSelf(row.peer) && <span class="row-self"> (you)</span>}
+        </span>
         <span class="row-time">{row.lastAt !== undefined && <time dateTime={row.lastAt.toISOString()} title={fullLabel(row.lastAt)}>{rowLabel(row.lastAt, now)}</time>}</span>
-        <span class="row-line" dir="auto">{row.lastMine && row.lastLine !== '' && <><bdi>You:</bdi>{' '}</>}{row.lastLine}</span>
+        <span class="row-line" dir="auto">{writer !== undefined && row.lastLine !== '' && <><bdi>{writer}:</bdi>{' '}</>}{plainText(spansOf(row.lastLine))}</span>
         <span class="row-end">
           {row.queued > 0 && <><MarkDrawing mark="queued" /><span class="vh">{row.queued} queued</span></>}
+          {room && room.mentions > 0 && <span class="badge badge-mention">{badgeText(room.mentions)}<span class="vh"> for you</span></span>}
           {row.unread > 0 && <span class="badge">{badgeText(row.unread)}<span class="vh"> unread</span></span>}
         </span>
       </a>
@@ -50,24 +66,30 @@ function LoadMore() {
 }
 
 function Rows() {
-  const { app } = useView();
+  const { app, dialog } = useView();
   const rows = app.conversations.value;
   if (rows.length === 0 && !app.conversationsLoaded.value) {
     return <div class="conversations" role="status" aria-label="Loading conversations">{[1, 2, 3, 4].map((index) => <div key={index} class="ghost"><i /><i /></div>)}</div>;
   }
-  if (rows.length === 0) {
-    return (
-      <div class="conversations list-note">
-        <p>No conversations yet.</p>
-        <div class="only-narrow"><Beginning /></div>
-      </div>
-    );
-  }
+  const rooms = rows.filter(({ room }) => room).sort((a, b) => Number(a.room?.archived) - Number(b.room?.archived));
+  const direct = rows.filter(({ room }) => !room);
   return (
-    <ul class="conversations">
-      {rows.map((row) => <Row key={row.key} row={row} />)}
-      {app.hasMoreConversations.value && <LoadMore key={`more-${String(rows.length)}`} />}
-    </ul>
+    <div class="conversations">
+      <div class="list-title">
+        <h2>Rooms</h2>
+        <button type="button" class="text-button" onClick={() => { dialog.value = 'rooms'; }}>Browse</button>
+        <IconButton label="New room" click={() => { dialog.value = 'new_room'; }}><PlusIcon /></IconButton>
+      </div>
+      {rooms.length === 0 && <p class="list-hint">You are in no room yet.</p>}
+      <ul class={rooms.length > kManyRooms ? 'rooms-many' : undefined}>{rooms.map((row) => <Row key={row.key} row={row} />)}</ul>
+      <div class="list-title"><h2>Direct messages</h2></div>
+      {direct.length === 0 && <p class="list-hint">No conversations yet.</p>}
+      <ul>
+        {direct.map((row) => <Row key={row.key} row={row} />)}
+        {app.hasMoreConversations.value && <LoadMore key={`more-${String(rows.length)}`} />}
+      </ul>
+      {rows.length === 0 && <div class="only-narrow beginning"><Beginning /></div>}
+    </div>
   );
 }
 
@@ -89,14 +111,17 @@ export function ListPane() {
     <nav class="list-pane" aria-label="Conversations">
       <div class="list-head">
         <div class="brand"><Logo size={22} />Parley</div>
+        <IconButton label="Search messages" click={() => { view.dialog.value = 'search'; }}><SearchIcon /></IconButton>
         <button type="button" class="icon-button" aria-label="Help" data-tip="Help and keys (?)" onClick={() => { view.dialog.value = 'help'; }}><HelpIcon /></button>
         <button type="button" class="icon-button" aria-label="Settings" data-tip="Settings" onClick={() => { view.dialog.value = 'settings'; }}><SettingsIcon /></button>
       </div>
       <button type="button" class="find" onClick={() => { view.dialog.value = 'switcher'; }}>
-        <SearchIcon /><span>Find people</span><kbd class="kbd with-keys" aria-hidden="true">{kCommandKey} K</kbd>
+        <PeopleIcon /><span>Find people, rooms</span><kbd class="kbd with-keys" aria-hidden="true">{kCommandKey} K</kbd>
       </button>
       <Rows />
-      <div class="foot"><Pulse /></div>
+      <NotificationOffer />
+      <ManageButtons />
+      <div class="foot"><Pulse /><NameOffer /></div>
     </nav>
   );
 }

@@ -7,11 +7,21 @@ export interface DialogProps {
   readonly title: string;
   readonly class?: string;
   readonly bare?: boolean;                       // no head: the content names itself
+  readonly near?: DOMRect | undefined;           // for a menu: its button
   readonly close: () => void;
   readonly children: ComponentChildren;
 }
 
-export function Dialog({ title, class: name, bare = false, close, children }: DialogProps) {
+const kEdge_px = 8;
+
+function placeNear(dialog: HTMLElement, button: DOMRect): void {
+  const { offsetWidth, offsetHeight, style } = dialog;
+  const top = button.bottom + offsetHeight + kEdge_px < innerHeight ? button.bottom : button.top - offsetHeight;
+  style.setProperty('--top', `${Math.max(kEdge_px, top)}px`);
+  style.setProperty('--left', `${Math.min(button.left, innerWidth - offsetWidth - kEdge_px)}px`);
+}
+
+export function Dialog({ title, class: name, bare = false, near, close, children }: DialogProps) {
   const element = useRef<HTMLDialogElement>(null);
   const titleId = useId();
   const pressed = useRef<EventTarget | null>(null); // a selection may end outside
@@ -19,6 +29,7 @@ export function Dialog({ title, class: name, bare = false, close, children }: Di
     const before = document.activeElement;
     const dialog = element.current;
     dialog?.showModal();
+    if (dialog && near) placeNear(dialog, near);
     dialog?.querySelector<HTMLElement>('[data-first-focus]')?.focus();
     return () => {
       dialog?.close();

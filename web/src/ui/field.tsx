@@ -10,12 +10,13 @@ export interface FieldProps {
   readonly hint?: string;
   readonly error?: string | undefined;
   readonly autocomplete: string;                // what a password manager may fill in
+  readonly prose?: boolean;                     // people's words, in any script
   readonly first?: boolean;
   readonly focusRequest?: number;               // the input takes the focus whenever this grows
   readonly change: (value: string) => void;
 }
 
-export function Field({ label, name, type = 'text', value, hint, error, autocomplete, first = false, focusRequest = 0, change }: FieldProps) {
+export function Field({ label, name, type = 'text', value, hint, error, autocomplete, prose = false, first = false, focusRequest = 0, change }: FieldProps) {
   const id = useId();
   const input = useRef<HTMLInputElement>(null);
   const [isShown, setShown] = useState(false);   // a password, which nobody can give back to who mistyped it
@@ -27,7 +28,7 @@ export function Field({ label, name, type = 'text', value, hint, error, autocomp
       {hint !== undefined && <div class="field-hint" id={`${id}-hint`}>{hint}</div>}
       <div class="field-box">
         <input
-          ref={input} id={id} name={name} type={isShown ? 'text' : type} value={value} autocomplete={autocomplete} autocapitalize="none" autocorrect="off" spellcheck={false}
+          ref={input} id={id} name={name} type={isShown ? 'text' : type} value={value} autocomplete={autocomplete} autocapitalize="none" autocorrect="off" spellcheck={prose} dir={prose ? 'auto' : undefined}
           aria-invalid={error !== undefined} {...(described !== '' && { 'aria-describedby': described })} {...(first && { 'data-first-focus': true })}
           onInput={(event) => { change(event.currentTarget.value); }}
         />

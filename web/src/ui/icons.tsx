@@ -39,6 +39,14 @@ export const ClusterIcon = () => <Stroke><circle cx="10" cy="4.8" r="2.3" /><cir
 export const WaitIcon = () => <Stroke size={18}><path d="M10 3a7 7 0 1 1-7 7" /></Stroke>;
 export const WarningIcon = ({ size = 18 }: { readonly size?: number }) => <Stroke size={size}><path d="M10 3.2 17.5 16.5h-15L10 3.2ZM10 8.5v3.7M10 14.3v.1" /></Stroke>;
 export const EyeIcon = () => <Stroke size={18}><path d="M2.5 10s2.8-5 7.5-5 7.5 5 7.5 5-2.8 5-7.5 5-7.5-5-7.5-5Z" /><circle cx="10" cy="10" r="2.2" /></Stroke>;
+export const PlusIcon = () => <Stroke size={18}><path d="M10 4v12M4 10h12" /></Stroke>;
+export const LockIcon = () => <Stroke size={18}><rect x="4.5" y="9" width="11" height="8" rx="1.5" /><path d="M7 9V6.5a3 3 0 0 1 6 0V9" /></Stroke>;
+export const PeopleIcon = () => <Stroke><circle cx="7.5" cy="7" r="2.8" /><path d="M2.5 16.5a5 4.5 0 0 1 10 0M13 4.4a2.8 2.8 0 0 1 0 5.2M15 12.5c1.6.8 2.5 2.2 2.5 4" /></Stroke>;
+export const PinIcon = () => <Stroke size={18}><path d="M6.5 3h7M8 3v5l-3 4.5h10L12 8V3M10 12.5v5" /></Stroke>;
+export const ReplyIcon = () => <Stroke size={18}><path d="M8 4.5 3.5 9 8 13.5M3.5 9H11a5.5 5.5 0 0 1 5.5 5.5v1" /></Stroke>;
+export const EditIcon = () => <Stroke size={18}><path d="m3.5 16.5 1-4 9-9 3 3-9 9ZM11.5 5.5l3 3" /></Stroke>;
+export const ReactIcon = () => <Stroke size={18}><circle cx="10" cy="10" r="7.2" /><path d="M7 12a3.6 3.6 0 0 0 6 0M7.5 8v.2M12.5 8v.2" /></Stroke>;
+export const MoreIcon = () => <Stroke size={18}><path stroke-width="2.6" d="M4.5 10h.1M10 10h.1M15.5 10h.1" /></Stroke>;
 
 // One for all that is not sent yet: what changes within a blink only unsettles.
 const clock = (): ComponentChildren => <><circle cx="8" cy="8" r="5.3" /><path d="M8 5.2V8l1.8 1.4" /></>;

@@ -1,20 +1,18 @@
-// One message. Its body is text nodes and links, never HTML.
-import { memo } from 'preact/compat';
+// One message, with its time, its mark and its tools.
+import { Component, type ComponentChild } from 'preact';
 import type { ShownMessage } from '../model/contract';
+import { Avatar, Name } from './avatar';
+import { Body } from './body';
 import { exactNow } from './clock';
-import { CloseIcon, CopyIcon, DeleteIcon, MarkDrawing } from './icons';
+import { CloseIcon, CopyIcon, DeleteIcon, EditIcon, MarkDrawing, MoreIcon, PinIcon, ReactIcon, ReplyIcon } from './icons';
 import { endsRightToLeft } from './lib/direction';
 import { withLineBreaks } from './lib/line_breaks';
-import { linkify } from './lib/linkify';
+import { powersOver, type Rules } from './lib/powers';
 import { clockLabel, fullLabel } from './lib/times';
-import { isUnsent, markMeaning, markName } from './lib/words';
-
-export interface MessageActions {
-  readonly copy: (message: ShownMessage) => void;
-  readonly askDelete: (message: ShownMessage) => void;
-  readonly retry: (key: string) => void;
-  readonly discard: (key: string) => void;
-}
+import { isUnsent, markMeaning, markName, namesText } from './lib/words';
+import type { MessageActions } from './message_actions';
+import { Quote } from './quote';
+import { useProfiles } from './team';
 
 export interface MessageProps {
   readonly message: ShownMessage;
@@ -23,15 +21,7 @@ export interface MessageProps {
   readonly endsGroup: boolean;
   readonly active: boolean;                      // its tools are in the tab order
   readonly actions: MessageActions;
-}
-
-// `time`: room is kept for it behind the last word, so that the bubble has its size before the message has its time.
-function Body({ text, time }: { readonly text: string; readonly time: string }) {
-  return (
-    <div class="body" dir="auto" data-time={time}>
-      {linkify(text).map((piece, index) => piece.kind === 'text' ? piece.text : <a key={index} href={piece.href} title={piece.host} target="_blank" rel="noopener noreferrer">{piece.text}</a>)}
-    </div>
-  );
+  readonly rules: Rules;
 }
 
 function Meta({ message }: { readonly message: ShownMessage }) {
@@ -49,18 +39,40 @@ function Meta({ message }: { readonly message: ShownMessage }) {
   );
 }
 
-function Tools({ message, active, actions }: Pick<MessageProps, 'message' | 'active' | 'actions'>) {
-  const tab = active ? 0 : -1;
+function Tools({ message, active, actions, rules }: MessageProps) {
   const isWaiting = message.mark === 'queued';
-  // Always two places: the bubble has what they leave.
+  const may = powersOver(message, rules, exactNow());
+  const tool = (label: string, icon: ComponentChild, kind: string, act: (near: DOMRect) => void, tip = label) => (
+    <button type="button" class={`icon-button ${kind}`} tabIndex={active ? 0 : -1} aria-label={label} data-tip={tip} onClick={(event) => { act(event.currentTarget.getBoundingClientRect()); }}>{icon}</button>
+  );
+  // Always of one width: the bubble has what they leave.
   return (
     <div class={isWaiting ? 'tools tools-waiting' : 'tools'}>
-      <button type="button" class="icon-button" tabIndex={tab} aria-label="Copy text" data-tip="Copy text" onClick={() => { actions.copy(message); }}><CopyIcon /></button>
-      {message.id !== undefined
-        ? <button type="button" class="icon-button" tabIndex={tab} aria-label="Delete" data-tip="Delete for you" onClick={() => { actions.askDelete(message); }}><DeleteIcon /></button>
-        : isWaiting
-          ? <button type="button" class="icon-button discard" tabIndex={tab} aria-label="Discard" data-tip="Do not send" onClick={() => { actions.discard(message.key); }}><CloseIcon /></button>
-          : <span class="icon-button" />}
+      {tool('Copy text', <CopyIcon />, '', () => { actions.copy(message); })}
+      {may.answer && tool('React', <ReactIcon />, 'tool-wide', (near) => { actions.ask('react', message, near); })}
+      {may.answer && tool('Reply', <ReplyIcon />, 'tool-wide', () => { actions.reply(message); })}
+      {may.hide
+        ? tool('Delete', <DeleteIcon />, 'tool-wide', () => { actions.ask('hide', message); }, 'Delete for you')
+        : may.edit && tool('Edit', <EditIcon />, 'tool-wide', () => { actions.edit(message); })}
+      {message.id !== undefined && tool('More', <MoreIcon />, '', (near) => { actions.ask('menu', message, near); })}
+      {isWaiting && tool('Discard', <CloseIcon />, 'discard', () => { actions.discard(message.key); }, 'Do not send')}
+    </div>
+  );
+}
+
+// What became of it since it was sent.
+function Notes({ message, active, actions, rules }: MessageProps) {
+  const { reactions = [], edited, pinned } = message;
+  const tab = active ? 0 : -1;
+  if (reactions.length === 0 && !edited && !pinned) return null;
+  return (
+    <div class="notes">
+      {reactions.map(({ emoji, count, names, mine }) => (
+        <button key={emoji} type="button" class="reaction" tabIndex={tab} disabled={rules.isClosed} aria-pressed={mine} aria-label={`${emoji} ${count}: ${namesText(names, count)}`} data-tip={namesText(names, count)}
+          onClick={() => { actions.react(message, emoji); }}><span class="emoji">{emoji}</span> {count}</button>
+      ))}
+      {pinned && <span class="note"><PinIcon />Pinned</span>}
+      {edited && <button type="button" class="note" tabIndex={tab} data-tip="Show earlier texts" onClick={() => { actions.ask('earlier', message); }}>Edited</button>}
     </div>
   );
 }
@@ -77,28 +89,46 @@ function After({ message, actions }: Pick<MessageProps, 'message' | 'actions'>) 
   );
 }
 
-function MessageView({ message, sender, beginsGroup, endsGroup, active, actions }: MessageProps) {
+function MessageView(props: MessageProps) {
+  const { message, sender, beginsGroup, endsGroup, active, actions, rules } = props;
+  const { mentions, replyTo, senderId } = message;
+  const mentioned = [...useProfiles(mentions?.ids ?? []).map(({ name }) => name), ...(mentions?.all ? ['all'] : [])];
+  const isSigned = rules.inRoom && !message.mine;
   const body = withLineBreaks(message.body);
   const classes = ['message'];
   if (message.mine) classes.push('message-mine');
+  if (isSigned) classes.push('message-signed');
+  if (message.retracted) classes.push('message-retracted');
+  else if (mentions?.me) classes.push('message-calls');
   if (beginsGroup) classes.push('message-begins');
   if (endsGroup) classes.push('message-ends');
   if (message.mark === 'failed') classes.push('message-failed');
   else if (isUnsent(message)) classes.push('message-waiting');
   return (
     <article class={classes.join(' ')} data-key={message.key} tabIndex={active ? 0 : -1}>
+      {isSigned && beginsGroup && <div class="sender"><Avatar name={sender} id={senderId} size={32} /><Name name={sender} id={senderId} /></div>}
       <div class="line">
         <div class={endsRightToLeft(body) ? 'bubble bubble-rtl' : 'bubble'}>
-          <span class="vh">{sender}: </span>
-          <Body text={body.trimEnd()} time={clockLabel(message.at ?? exactNow())} />
+          {!(isSigned && beginsGroup) && <span class="vh">{sender}: </span>}
+          {replyTo && <button type="button" class="quote" tabIndex={active ? 0 : -1} onClick={() => { actions.jump(replyTo.messageId); }}><span class="vh">In reply to </span><Quote of={replyTo} /></button>}
+          <Body text={body.trimEnd()} time={clockLabel(message.at ?? exactNow())} active={active} mentioned={mentioned} />
           <Meta message={message} />
         </div>
-        <Tools message={message} active={active} actions={actions} />
+        <Tools {...props} />
       </div>
+      <Notes {...props} />
       <After message={message} actions={actions} />
     </article>
   );
 }
 
 // 300 of them stand in a list that changes often: only those that changed are drawn again.
-export const Message = memo(MessageView);
+export class Message extends Component<MessageProps> {
+  override shouldComponentUpdate(next: MessageProps): boolean {
+    return (Object.keys(next) as (keyof MessageProps)[]).some((name) => next[name] !== this.props[name]);
+  }
+
+  render() {
+    return <MessageView {...this.props} />;
+  }
+}

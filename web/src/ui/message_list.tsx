@@ -2,12 +2,16 @@
 import { useSignalEffect } from '@preact/signals';
 import { useCallback, useEffect, useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
 import type { ShownMessage, Timeline } from '../model/contract';
+import type { Room } from '../model/team';
 import { exactNow } from './clock';
 import { Avatar } from './avatar';
 import { Jumps, type Goal, type Sight } from './jumps';
+import type { Rules } from './lib/powers';
 import { rowsOf, type Row } from './lib/rows';
 import { isUnsent } from './lib/words';
-import { Message, type MessageActions } from './message';
+import { Message } from './message';
+import type { MessageActions } from './message_actions';
+import { AddPeopleButton } from './room_members';
 import { ScrollKeeper } from './scroll';
 import { SeenWatcher } from './seen';
 import { useView } from './view';
@@ -16,7 +20,7 @@ const kLoadAhead = 1.5;                          // viewports before an end at w
 const kQuietAfterLoad_ms = 600;
 const kAway_px = 240;                            // from the end, where a way back to it is offered
 
-export interface MessageListProps { readonly timeline: Timeline; readonly actions: MessageActions }
+export interface MessageListProps { readonly timeline: Timeline; readonly room: Room | undefined; readonly actions: MessageActions; readonly rules: Rules }
 
 // Additions are announced, but not the older messages that are put in front while somebody scrolls up.
 function useAnnounced(timeline: Timeline): boolean {
@@ -44,6 +48,7 @@ function useLoading(timeline: Timeline, scroller: { readonly current: HTMLElemen
 function useSeen(timeline: Timeline, scroller: { readonly current: HTMLElement | null }, messages: readonly ShownMessage[]): void {
   const watcher = useRef<SeenWatcher | null>(null);
   const isWanted = useView().app.settings.markRead.value; // once it is wanted again, what is in view then is told again
+  const isLoaded = timeline.loading.value !== 'first';     // and so it is after the first load
   // What came while one was away has its line: before it is seen, and so before the watcher hears of it.
   useEffect(() => {
     const over = new AbortController();
@@ -61,7 +66,7 @@ function useSeen(timeline: Timeline, scroller: { readonly current: HTMLElement |
     const made = new SeenWatcher(scroller.current, (ids) => { timeline.seen(ids); });
     watcher.current = made;
     return () => { made.stop(); watcher.current = null; };
-  }, [timeline, scroller, isWanted]);
+  }, [timeline, scroller, isWanted, isLoaded]);
   useEffect(() => {
     const unread = new Map<string, bigint>();
     for (const message of messages) if (message.unread && message.id !== undefined) unread.set(message.key, message.id);
@@ -73,7 +78,7 @@ function useSeen(timeline: Timeline, scroller: { readonly current: HTMLElement |
       }
     }
     watcher.current?.watch(elements);
-  }, [messages, scroller, isWanted]);
+  }, [messages, scroller, isWanted, isLoaded]);
 }
 
 // Arrow keys walk through the messages; the one that was walked to has its tools in the tab order.
@@ -83,7 +88,9 @@ function useWalk(scroller: { readonly current: HTMLElement | null }) {
     const step = { ArrowUp: -1, ArrowDown: 1 }[event.key];
     const target = event.target instanceof Element ? event.target.closest('[data-key]') : null;
     const onLog = event.target === scroller.current;
-    if (step === undefined || event.altKey || event.ctrlKey || event.metaKey || (!onLog && event.target !== target)) return;
+    // From the composer Shift-Tab lands on a link or a tool. What was just unfolded is scrolled instead.
+    const onMessage = target !== null && event.target instanceof Element && !event.target.matches('.fold, pre');
+    if (step === undefined || event.altKey || event.ctrlKey || event.metaKey || (!onLog && !onMessage)) return;
     const all = [...(scroller.current?.querySelectorAll<HTMLElement>('[data-key]') ?? [])];
     const next = onLog ? all.at(-1) : all[all.findIndex((element) => element === target) + step];
     if (next === undefined) return;
@@ -114,16 +121,16 @@ function useFocusKept(active: string | null, messages: readonly ShownMessage[], 
   }, [messages]);
 }
 
-function RowView({ row, peer, active, actions }: { readonly row: Row; readonly peer: string; readonly active: string | null; readonly actions: MessageActions }) {
+function RowView({ row, timeline, active, actions, rules }: MessageListProps & { readonly row: Row; readonly active: string | null }) {
   switch (row.kind) {
     case 'day': return <div class="day" role="separator" aria-label={row.label}><span>{row.label}</span></div>;
     case 'new': return <div class="new-line" role="separator" aria-label="New messages"><span>New messages</span></div>;
     case 'message':
-      return <Message message={row.message} sender={row.message.mine ? 'You' : peer} beginsGroup={row.beginsGroup} endsGroup={row.endsGroup} active={active === row.key} actions={actions} />;
+      return <Message message={row.message} sender={row.message.mine ? 'You' : row.message.sender ?? timeline.peer.value} rules={rules} beginsGroup={row.beginsGroup} endsGroup={row.endsGroup} active={active === row.key} actions={actions} />;
   }
 }
 
-function Start({ timeline }: { readonly timeline: Timeline }) {
+function Start({ timeline, room }: MessageListProps) {
   const { isSelf } = useView();
   const loading = timeline.loading.value;
   const error = timeline.error.value;
@@ -133,8 +140,10 @@ function Start({ timeline }: { readonly timeline: Timeline }) {
   const peer = timeline.peer.value;
   return (
     <div class="log-start">
-      <Avatar name={peer} size={56} gone={timeline.peerGone.value} />
-      {isSelf(peer) ? 'Only you can see what you write here.' : `This is the beginning of your conversation with ${peer}.`}
+      <Avatar name={peer} id={timeline.peerId.value} size={56} gone={timeline.peerGone.value} locked={room?.byInvitation} />
+      {room
+        ? <>{room.hidesPast ? 'You see what was written since you joined' : 'This is the beginning of'} <bdi>{peer}</bdi>.<AddPeopleButton room={room} /></>
+        : isSelf(peer) ? 'Only you can see what you write here.' : `This is the beginning of your conversation with ${peer}.`}
     </div>
   );
 }
@@ -174,6 +183,27 @@ function usePlace(timeline: Timeline, keeper: ScrollKeeper, scroller: { readonly
   };
 }
 
+// Goes to the message that a search, a pin or a quote leads to, and points it out.
+function useSought(timeline: Timeline, keeper: ScrollKeeper, scroller: { readonly current: HTMLElement | null }): void {
+  const view = useView();
+  const id = timeline.loading.value === 'first' ? null : view.sought.value;
+  const [reached, setReached] = useState<{ readonly id: bigint }>();
+  useEffect(() => {
+    if (id === null) return;
+    view.sought.value = null;
+    void timeline.jumpTo(id).then((outcome) => { if (outcome.ok) setReached({ id }); else view.say(outcome.message); });
+  }, [id]);
+  useLayoutEffect(() => {
+    const key = reached && timeline.messages.peek().find((message) => message.id === reached.id)?.key;
+    const element = key && scroller.current?.querySelector<HTMLElement>(`[data-key="${CSS.escape(key)}"]`);
+    if (!element) return;
+    keeper.show(element);
+    element.focus({ preventScroll: true });
+    element.toggleAttribute('data-sought', true);
+    return () => { element.removeAttribute('data-sought'); };
+  }, [reached]);
+}
+
 // Where one is: how far from the end, and what is new out of sight.
 function useSight(timeline: Timeline, keeper: ScrollKeeper, scroller: { readonly current: HTMLElement | null }) {
   const [sight, setSight] = useState<Sight>({ isAway: false, above: 0, below: 0 });
@@ -191,7 +221,8 @@ function useSight(timeline: Timeline, keeper: ScrollKeeper, scroller: { readonly
   return { sight, look };
 }
 
-export function MessageList({ timeline, actions }: MessageListProps) {
+export function MessageList(props: MessageListProps) {
+  const { timeline, room } = props;
   const scroller = useRef<HTMLDivElement>(null);
   const content = useRef<HTMLDivElement>(null);
   const keeper = useMemo(() => new ScrollKeeper(() => !timeline.hasNewer.peek()), [timeline]);
@@ -205,6 +236,7 @@ export function MessageList({ timeline, actions }: MessageListProps) {
 
   useLayoutEffect(() => (scroller.current !== null && content.current !== null ? keeper.attach(scroller.current, content.current) : undefined), [keeper]);
   const go = usePlace(timeline, keeper, scroller);
+  useSought(timeline, keeper, scroller);
   const { sight, look } = useSight(timeline, keeper, scroller);
   useEffect(look, [messages, look]);
   useEffect(load, [messages, load]);
@@ -217,13 +249,13 @@ export function MessageList({ timeline, actions }: MessageListProps) {
   const scrolled = (): void => { look(); load(); };
   return (
     <div class="log-frame">
-      <div ref={scroller} class="log" role="log" aria-live={announced ? 'polite' : 'off'} aria-relevant="additions" aria-label={`Messages with ${timeline.peer.value}`} tabIndex={0}
+      <div ref={scroller} class="log" role="log" aria-live={announced ? 'polite' : 'off'} aria-relevant="additions" aria-label={`Messages ${room ? 'in' : 'with'} ${timeline.peer.value}`} tabIndex={0}
         onScroll={scrolled} onKeyDown={walk.keys} onFocusIn={walk.focused}>
         <div ref={content} class="log-content">
-          <Start timeline={timeline} />
-          {rows.map((row) => <RowView key={row.key} row={row} peer={timeline.peer.value} active={walk.active} actions={actions} />)}
+          <Start {...props} />
+          {rows.map((row) => <RowView key={row.key} {...props} row={row} active={walk.active} />)}
           {!hasNewer && <Waiting messages={messages} />}
-          {hasNewer && <div class="log-edge">{timeline.loading.value === 'newer' ? 'Loading newer messages…' : ''}</div>}
+          {hasNewer && <div class="log-edge">{timeline.loading.value === 'newer' ? 'Loading newer messages…' : timeline.error.value}</div>}
         </div>
       </div>
       <Jumps sight={sight} go={(goal) => { keepFocus(); go(goal); }} skip={() => { keepFocus(); timeline.skipUnread(); }} />

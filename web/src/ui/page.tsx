@@ -1,20 +1,25 @@
 // The page: the door, or the three panes. Owns the keys that work everywhere, the tab's title and the theme.
-import { useSignalEffect } from '@preact/signals';
-import { useEffect, useMemo } from 'preact/hooks';
+import { useComputed, useSignalEffect } from '@preact/signals';
+import { useEffect, useLayoutEffect, useMemo } from 'preact/hooks';
 import type { App } from '../model/contract';
 import { Banner } from './banner';
 import { startClock } from './clock';
 import { ClusterPane } from './cluster';
 import { ListPane } from './conversation_list';
 import { MainPane } from './conversation';
-import { Door } from './door';
+import { Door, TicketInside } from './door';
 import { Help } from './help';
 import { isChoosing, isLetter, isQuestionMark, isText } from './lib/keys';
 import { nextUnread } from './lib/match';
 import { tabTitle } from './lib/words';
+import { Manage } from './manage';
+import { ProfileDialog } from './profile';
+import { NewRoom, RoomBrowser } from './room_browser';
+import { Search } from './search';
 import { Settings } from './settings';
 import './styles/index.css';
 import { Switcher } from './switcher';
+import { pollPresence, TeamContext, useTeam } from './team';
 import { Tip } from './tip';
 import { createView, useView, ViewContext, type View } from './view';
 
@@ -42,6 +47,9 @@ function handleKey(view: View, event: KeyboardEvent): void {
   if ((event.ctrlKey || event.metaKey) && !event.altKey && !event.shiftKey && isLetter(event, 'k')) {
     event.preventDefault();
     view.dialog.value = view.dialog.peek() === 'switcher' ? null : 'switcher';
+  } else if ((event.ctrlKey || event.metaKey) && !event.altKey && event.shiftKey && isLetter(event, 'f')) {
+    event.preventDefault();
+    view.dialog.value = 'search';
   } else if (event.altKey && event.shiftKey && (event.key === 'ArrowUp' || event.key === 'ArrowDown') && !modal) {
     event.preventDefault();
     stepUnread(view, event.key === 'ArrowUp' ? -1 : 1);
@@ -78,25 +86,39 @@ function fitKeyboard(): () => void {
 }
 
 function OpenDialog() {
-  switch (useView().dialog.value) {
+  const view = useView();
+  if (view.ticket.value !== null) return <TicketInside ticket={view.ticket.value} />;
+  switch (view.dialog.value) {
     case 'switcher': return <Switcher />;
     case 'settings': return <Settings />;
     case 'help': return <Help />;
+    case 'invitations':
+    case 'people':
+    case 'log': return <Manage part={view.dialog.value} />;
+    case 'profile': return <ProfileDialog />;
+    case 'search': return <Search />;
+    case 'rooms': return <RoomBrowser />;
+    case 'new_room': return <NewRoom />;
+    case 'room':                                 // these three belong to the open conversation
+    case 'add_people':
+    case 'pins':
     case null: return null;
   }
 }
 
 function Shell() {
   const view = useView();
+  const { people } = useTeam();
+  useEffect(() => pollPresence(people), [people]);
+  const isLive = useComputed(() => view.app.connection.value.kind === 'live'); // a tab that follows is told so with every heartbeat
+  useSignalEffect(() => { if (isLive.value) void view.app.access.checkStanding(); });
   useEffect(() => {
     const keys = (event: KeyboardEvent): void => { handleKey(view, event); };
-    const moved = (): void => { view.followAddress(); };
     const files = (event: ClipboardEvent | DragEvent): void => { refuseFiles(view, event); };
     const over = new AbortController();
     const { signal } = over;
     document.addEventListener('keydown', keys, { signal });
     for (const type of ['paste', 'dragover', 'drop'] as const) document.addEventListener(type, files, { signal });
-    window.addEventListener('popstate', moved, { signal });
     return () => { over.abort(); };
   }, [view]);
   return (
@@ -124,9 +146,10 @@ function Everything() {
   useSignalEffect(() => { document.title = tabTitle(app.session.value.kind === 'signed_in' ? app.totalUnread.value : 0); });
   useSignalEffect(() => { if (app.session.value.kind === 'signed_out') view.leave(); });
   const session = app.session.value;
+  const team = app.team.value;
   return (
     <>
-      {session.kind === 'loading' ? null : session.kind === 'signed_out' ? <Door /> : <Shell key={String(session.id)} />}
+      {session.kind === 'loading' ? null : session.kind === 'signed_out' ? <Door /> : team && <TeamContext.Provider key={String(team.me)} value={team}><Shell /></TeamContext.Provider>}
       <div class="toast" role="status">{view.toast.value}</div>
       <Tip />
     </>
@@ -137,5 +160,10 @@ export function Page({ app }: { readonly app: App }) {
   const view = useMemo(() => createView(app), [app]);
   useEffect(startClock, []);
   useEffect(fitKeyboard, []);
+  useLayoutEffect(() => {
+    const moved = (): void => { view.followAddress(); };
+    window.addEventListener('popstate', moved);
+    return () => { window.removeEventListener('popstate', moved); };
+  }, [view]);
   return <ViewContext.Provider value={view}><Everything /></ViewContext.Provider>;
 }

@@ -1,36 +1,32 @@
 // Settings: how the page behaves, and the account.
-import { useState } from 'preact/hooks';
+import { useEffect, useState } from 'preact/hooks';
 import type { Theme } from '../model/contract';
+import { Choices, Problem, Switch } from './controls';
 import { Dialog } from './dialog';
 import { Field } from './field';
 import { Avatar } from './avatar';
 import { kPasswordRule, passwordProblem } from './lib/account_rules';
+import { NotificationSettings } from './notifications';
+import { ProfileForm } from './profile';
+import { Sessions } from './sessions';
 import { useView } from './view';
 
 function Appearance() {
   const { settings } = useView().app;
-  const themes: readonly { readonly value: Theme; readonly label: string }[] = [{ value: 'system', label: 'Match system' }, { value: 'light', label: 'Light' }, { value: 'dark', label: 'Dark' }];
   return (
     <section class="section">
-      <h3 id="theme-title">Appearance</h3>
-      <div class="choices" role="radiogroup" aria-labelledby="theme-title">
-        {themes.map(({ value, label }) => (
-          <label key={value}><input type="radio" name="theme" value={value} checked={settings.theme.value === value} onChange={() => { settings.theme.value = value; }} />{label}</label>
-        ))}
-      </div>
+      <h3>Appearance</h3>
+      <Choices<Theme> label="Appearance" among={{ system: 'Match system', light: 'Light', dark: 'Dark' }} chosen={settings.theme.value} choose={(theme) => { settings.theme.value = theme; }} />
       <h3>Reading</h3>
-      <label class="switch">
-        <input type="checkbox" checked={settings.markRead.value} aria-describedby="mark-read-hint" onChange={(event) => { settings.markRead.value = event.currentTarget.checked; }} />
-        <span>Mark messages as read when I see them</span>
-        <span class="field-hint" id="mark-read-hint">If this is off, messages stay unread, and nobody is told that you saw them.</span>
-      </label>
+      <Switch label="Mark messages as read when I see them" hint="If this is off, messages stay unread, and nobody is told that you saw them."
+        on={settings.markRead.value} change={(on) => { settings.markRead.value = on; }} />
     </section>
   );
 }
 
 interface PasswordProblems { readonly old?: string; readonly next?: string; readonly form?: string; readonly done?: true }
 
-function ChangePassword() {
+function ChangePassword({ changed }: { readonly changed: () => void }) {
   const view = useView();
   const [old, setOld] = useState('');
   const [next, setNext] = useState('');
@@ -49,6 +45,7 @@ function ChangePassword() {
         setOld('');
         setNext('');
         setProblems({ done: true });
+        changed();
         return;
       }
       found = outcome.field === 'new_password' ? { next: outcome.message } : outcome.field === 'password' || outcome.reason === 'UNAUTHENTICATED' || outcome.reason === 'WRONG_PASSWORD' ? { old: outcome.message } : { form: outcome.message };
@@ -60,7 +57,7 @@ function ChangePassword() {
     <section class="section">
       <h3>Change password</h3>
       <form onSubmit={(event) => { void submit(event); }} noValidate>
-        {problems.form !== undefined && <div class="notice notice-red" role="alert">{problems.form}</div>}
+        <Problem text={problems.form} />
         <div role="status">{problems.done === true && <div class="notice">Password changed. You are logged out everywhere else.</div>}</div>
         <Field label="Current password" name="password" type="password" autocomplete="current-password" value={old} error={problems.old} focusRequest={problems.old !== undefined ? attempts : 0}
           change={(value) => { setOld(value); setProblems({}); }} />
@@ -115,6 +112,8 @@ export function Settings() {
   const session = view.app.session.value;
   const [busy, setBusy] = useState(false);
   const [problem, setProblem] = useState<string | undefined>(undefined);
+  const [passwords, setPasswords] = useState(0); // a new one ends the other sessions
+  useEffect(() => { void view.app.access.checkStanding(); }, [view]);
   const logOut = async (): Promise<void> => {
     setBusy(true);
     const outcome = await view.app.logOut();
@@ -128,14 +127,20 @@ export function Settings() {
       <div class="dialog-body">
         <section class="section">
           <div class="who">
-            <Avatar name={session.name} size={40} />
+            <Avatar name={session.name} id={session.id} size={40} />
             <span class="who-name">{session.name}</span>
             <button type="button" class="button button-small" disabled={busy} onClick={() => { void logOut(); }}>{busy ? 'Logging out…' : 'Log out'}</button>
           </div>
-          {problem !== undefined && <div class="notice notice-red" role="alert">{problem}</div>}
+          <Problem text={problem} />
+          <ProfileForm />
         </section>
         <Appearance />
-        <ChangePassword />
+        <NotificationSettings />
+        <section class="section">
+          <h3>Where you are logged in</h3>
+          <Sessions key={passwords} />
+        </section>
+        <ChangePassword changed={() => { setPasswords(passwords + 1); }} />
         <DeleteAccount />
       </div>
     </Dialog>

@@ -1,18 +1,22 @@
-// Ctrl-K: from anywhere to any conversation or person. Shows everybody, the recently used first.
+// Ctrl-K: from anywhere to any conversation, room or person. Shows everybody, the recently used first.
 import { useEffect, useId, useRef, useState } from 'preact/hooks';
-import type { Person } from '../model/contract';
+import type { ConversationRow, Person } from '../model/contract';
+import { useAnswer } from './asking';
 import { Dialog } from './dialog';
-import { Avatar } from './avatar';
+import { Avatar, Name } from './avatar';
 import { CloseIcon, SearchIcon } from './icons';
 import { isChoosing } from './lib/keys';
 import { chosenAt, matchingRows, patternTest } from './lib/match';
 import { badgeText } from './lib/words';
-import { useView, type Peer } from './view';
+import { useTeam } from './team';
+import { peerOfRoom, peerOfRow, useView, type Peer } from './view';
 
 const kPatience_ms = 120;
 const kLongestPatience_ms = 1_000;
+const kMostToJoin = 5;
+const kGroups = ['Conversations', 'People', 'Rooms to join'] as const;
 
-interface Choice { readonly key: string; readonly peer: Peer; readonly note: string; readonly unread: number; readonly gone: boolean; readonly group: 'Conversations' | 'People' }
+interface Choice { readonly key: string; readonly peer: Peer; readonly note: string; readonly unread: number; readonly gone: boolean; readonly group: (typeof kGroups)[number] }
 
 interface Found {
   readonly pattern: string;                      // that this answers
@@ -23,7 +27,7 @@ interface Found {
 
 // The people who answer to `pattern`, and how to get more of them. What was found before stays until there is an answer.
 // `isSettled`: there is one, or it takes too long to be waited for.
-function useSearch(pattern: string): Found & { readonly isSettled: boolean; readonly more: () => void } {
+export function useSearch(pattern: string): Found & { readonly isSettled: boolean; readonly more: () => void } {
   const { app } = useView();
   const [found, setFound] = useState<Found>({ pattern: '', people: [], hasMore: true, trouble: '' });
   const [late, setLate] = useState('');          // the pattern that has no answer yet, after all this time
@@ -55,17 +59,23 @@ function useSearch(pattern: string): Found & { readonly isSettled: boolean; read
 
 function useChoices(pattern: string, people: readonly Person[]): Choice[] {
   const { app, isSelf } = useView();
-  const rows = matchingRows(app.conversations.value, pattern);
+  const { rooms } = useTeam();
+  const known = useAnswer(() => rooms.browse(), []);
+  const used_ms = (row: ConversationRow): number => row.lastAt?.getTime() ?? (row.room ? 0 : Date.now());
+  const own = [...app.conversations.value].sort((a, b) => used_ms(b) - used_ms(a));
+  const rows = matchingRows(own, pattern);
   const choices: Choice[] = rows.map((row) => ({
     key: `row-${row.key}`, group: 'Conversations', unread: row.unread, gone: row.peerGone, note: row.peerGone ? 'Account deleted' : isSelf(row.peer) ? 'Notes to yourself' : '',
-    peer: { name: row.peer, ...(row.id !== undefined && { conversationId: row.id }), ...(row.peerId !== undefined && { id: row.peerId }) },
+    peer: peerOfRow(row),
   }));
   const listed = new Set(rows.filter((row) => !row.peerGone).map((row) => row.peer));
   const fits = patternTest(pattern);             // of people who were found by a shorter pattern
   for (const person of people) {
-    if (listed.has(person.name) || !fits(person.name)) continue;
+    if (listed.has(person.name) || !(fits(person.name) || fits(person.displayName ?? person.name))) continue;
     choices.push({ key: `person-${String(person.id)}`, group: 'People', unread: 0, gone: false, note: isSelf(person.name) ? 'Notes to yourself' : '', peer: { name: person.name, id: person.id } });
   }
+  const toJoin = known?.ok && pattern !== '' ? known.value.filter((room) => fits(room.name) && !own.some((row) => row.id === room.id)) : [];
+  for (const room of toJoin.slice(0, kMostToJoin)) choices.push({ key: `room-${String(room.id)}`, group: 'Rooms to join', unread: 0, gone: false, note: '', peer: peerOfRoom(room) });
   return choices;
 }
 
@@ -86,8 +96,8 @@ function OptionRow({ choice, id, chosen, pick, point }: { readonly choice: Choic
   useEffect(() => { if (chosen) element.current?.scrollIntoView({ block: 'nearest' }); }, [chosen]);
   return (
     <div ref={element} id={id} class="option" role="option" aria-selected={chosen} onClick={pick} onPointerMove={() => { if (!chosen) point(); }}>
-      <Avatar name={choice.peer.name} size={32} gone={choice.gone} />
-      <span class="option-name">{choice.peer.name}</span>
+      <Avatar {...choice.peer} size={32} gone={choice.gone} />
+      <span class="option-name"><Name {...choice.peer} /></span>
       {choice.note !== '' && <span class="option-note">{choice.note}</span>}
       {choice.unread > 0 && <span class="badge" aria-label={`${String(choice.unread)} unread`}>{badgeText(choice.unread)}</span>}
     </div>
@@ -133,7 +143,7 @@ export function Switcher() {
         <button type="button" class="icon-button" aria-label="Close" onClick={close}><CloseIcon /></button>
       </div>
       <div class="switcher-list" id={`${id}-list`} role="listbox" aria-label="Matches">
-        {(['Conversations', 'People'] as const).map((group) => {
+        {kGroups.map((group) => {
           const mine = choices.map((each, index) => ({ choice: each, index })).filter((item) => item.choice.group === group);
           return mine.length > 0 && (
             <div key={group} role="group" aria-label={group}>

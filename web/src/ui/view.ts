@@ -1,12 +1,12 @@
 // What the page shows, apart from the data: where the reader is, which dialog is open, what was last said. One per page; the address's
-// fragment follows it, so that back, forward and reload work. A fragment never holds anything but names and conversation ids.
+// fragment follows it, so that back, forward and reload work. A fragment holds names and conversation ids, or a link's code until it is used.
 import { batch, computed, signal, type ReadonlySignal, type Signal } from '@preact/signals';
 import { createContext } from 'preact';
 import { useContext } from 'preact/hooks';
 import type { App, ConversationRow } from '../model/contract';
-import { fragmentOf, placeOf, type Place } from './lib/place';
+import { fragmentOf, placeOf, ticketOf, type Place, type Ticket } from './lib/place';
 
-export type DialogName = 'switcher' | 'settings' | 'help';
+export type DialogName = 'switcher' | 'settings' | 'help' | 'invitations' | 'people' | 'log' | 'profile' | 'search' | 'rooms' | 'new_room' | 'room' | 'add_people' | 'pins';
 
 export interface Peer { readonly name: string; readonly id?: bigint; readonly conversationId?: bigint }
 
@@ -20,10 +20,14 @@ export interface View {
   readonly dialog: Signal<DialogName | null>;
   readonly toast: ReadonlySignal<string>;
   readonly composerFocus: Signal<number>;       // counts requests to put the cursor into the composer
+  readonly sought: Signal<bigint | null>;       // the message that the open conversation is to go to
+  readonly query: Signal<string>;               // the last search: one comes back for the next hit
   readonly at: ReadonlySignal<'list' | 'conversation' | 'cluster'>;
+  readonly ticket: ReadonlySignal<Ticket | null>;
+  readonly dropTicket: () => void;              // used or declined: its code leaves the address
   isOpen(row: ConversationRow): boolean;
   readonly isSelf: (peer: string) => boolean;
-  open(peer: Peer): void;
+  open(peer: Peer, messageId?: bigint): void;
   openRow(row: ConversationRow): void;
   adoptConversation(id: bigint): void;          // the open conversation got its id: only the address changes
   closeConversation(): void;
@@ -53,7 +57,9 @@ function withDetails(app: App, peer: Peer): Peer {
   return { ...peer, ...(row?.id !== undefined && { conversationId: row.id }), ...(row?.peerId !== undefined && { id: row.peerId }) };
 }
 
-function peerOfRow(row: ConversationRow): Peer {
+export const peerOfRoom = ({ name, id }: { readonly name: string; readonly id: bigint }): Peer => ({ name: `#${name}`, conversationId: id });
+
+export function peerOfRow(row: ConversationRow): Peer {
   return { name: row.peer, ...(row.id !== undefined && { conversationId: row.id }), ...(row.peerId !== undefined && { id: row.peerId }) };
 }
 
@@ -68,6 +74,10 @@ function createToast(): { readonly toast: ReadonlySignal<string>; readonly say: 
   return { toast, say };
 }
 
+function addressOf(peer: Peer | undefined, cluster: boolean): string {
+  return fragmentOf({ cluster, ...(peer && { peer: peer.name }), ...(peer?.conversationId !== undefined && { conversationId: peer.conversationId }) });
+}
+
 export function createView(app: App): View {
   const start = placeOf(location.hash);
   const startPeer = peerOf(start);
@@ -77,25 +87,24 @@ export function createView(app: App): View {
   const dialog = signal<DialogName | null>(null);
   const { toast, say } = createToast();
   const composerFocus = signal(0);
+  const sought = signal<bigint | null>(null);
+  const query = signal('');
+  const ticket = signal(ticketOf(location.hash));
 
-  const address = (): string => {
-    const peer = opened.peek()?.peer;
-    const place: Place = { cluster: clusterShown.peek(), ...(peer && { peer: peer.name }), ...(peer?.conversationId !== undefined && { conversationId: peer.conversationId }) };
-    return fragmentOf(place);
-  };
+  const address = (): string => addressOf(opened.peek()?.peer, clusterShown.peek());
   const go = (): void => {
-    const target = address();
-    if (target !== (location.hash === '' ? '#/' : location.hash)) history.pushState(null, '', target);
+    if (address() !== (location.hash === '' ? '#/' : location.hash)) history.pushState(null, '', address());
   };
   const show = (peer: Peer | null): void => {
     if (peer === null) opened.value = null;
     else if (!samePeer(opened.peek()?.peer, peer)) opened.value = { visit: ++visits, peer };
   };
-  const open = (peer: Peer): void => {
+  const open = (peer: Peer, messageId?: bigint): void => {
     batch(() => {
       show(withDetails(app, peer));
       dialog.value = null;
-      composerFocus.value += 1;
+      sought.value = messageId ?? null;
+      if (messageId === undefined) composerFocus.value += 1;
       // Where only one of the two has room, the conversation that was asked for is what is shown.
       if (!matchMedia('(min-width: 78em)').matches) clusterShown.value = false;
     });
@@ -103,12 +112,10 @@ export function createView(app: App): View {
   };
 
   return {
-    app, opened, clusterShown, dialog, toast, composerFocus, open,
+    app, opened, clusterShown, dialog, toast, composerFocus, open, say, ticket, sought, query,
+    dropTicket: () => { ticket.value = null; history.replaceState(null, '', address()); },
     at: computed(() => (clusterShown.value ? 'cluster' : opened.value === null ? 'list' : 'conversation')),
-    isOpen: (row) => {
-      const peer = opened.value?.peer;
-      return peer !== undefined && samePeer(peer, peerOfRow(row));
-    },
+    isOpen: (row) => samePeer(opened.value?.peer, peerOfRow(row)),
     isSelf: (peer) => app.session.value.kind === 'signed_in' && app.session.value.name === peer,
     openRow: (row) => { open(peerOfRow(row)); },
     adoptConversation: (id) => {
@@ -119,11 +126,11 @@ export function createView(app: App): View {
     },
     closeConversation: () => { opened.value = null; go(); },
     toggleCluster: (shown) => { clusterShown.value = shown ?? !clusterShown.peek(); go(); },
-    say,
     leave: () => {
+      query.value = '';
       if (opened.peek() === null && !clusterShown.peek() && dialog.peek() === null) return;
       batch(() => { opened.value = null; clusterShown.value = false; dialog.value = null; });
-      history.replaceState(null, '', address());
+      if (ticket.peek() === null) history.replaceState(null, '', address());
     },
     followAddress: () => {
       const place = placeOf(location.hash);
@@ -131,6 +138,7 @@ export function createView(app: App): View {
       batch(() => {
         show(peer === null ? null : withDetails(app, peer));
         clusterShown.value = place.cluster;
+        ticket.value = ticketOf(location.hash);
       });
     },
   };

@@ -56,7 +56,9 @@ const views: [name: string, scene: string, act?: (page: Page) => Promise<void>][
   ['help', '', async (page) => { await page.keyboard.press('?'); }],
   ['delete a message', '#/with/amara/100', async (page) => {
     await page.locator('.message').last().focus();
-    await page.locator('.message').last().getByRole('button', { name: 'Delete' }).click();
+    await page.locator('.message').last().getByRole('button', { name: 'More' }).click();
+    await page.getByRole('button', { name: 'Delete for you' }).click();
+    await page.getByRole('dialog', { name: 'Delete this message?' }).waitFor();
   }],
 ];
 
@@ -134,6 +136,7 @@ test('what arrives is followed at the end, and moves nothing for a reader who sc
   const fromEnd = (): Promise<number> => page.evaluate(() => { const box = document.querySelector('.log'); return box === null ? NaN : Math.abs(box.scrollHeight - box.clientHeight - box.scrollTop); });
   await add('one');
   await page.getByText('arrived one').waitFor();
+  await page.waitForFunction(() => window.scripted.timelines.get('amara')?.unseen.value.shown.size === 0); // else the button below tells of it
   expect(await fromEnd()).toBeLessThan(1);
   await page.evaluate(() => { const box = document.querySelector('.log'); if (box) box.scrollTop -= 900; });
   await page.getByRole('button', { name: 'Newest' }).waitFor();

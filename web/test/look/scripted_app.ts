@@ -1,8 +1,9 @@
 // An App that does what a test tells it: for looking at the views without a cluster. It is not part of the page.
 import { computed, signal, type Signal } from '@preact/signals';
-import type { App, ClusterNode, ClusterView, Connection, ConversationRow, Mark, Outcome, PeopleSearch, Person, Session, ShownMessage, Theme, Timeline } from '../../src/model/contract';
+import type { Access, App, ClusterNode, ClusterView, Connection, ConversationRow, Mark, Outcome, PeopleSearch, Person, Session, ShownMessage, Theme, Timeline } from '../../src/model/contract';
 import { kMaxShownMessages } from '../../src/model/contract';
 import { lettersOf } from '../../src/model/names';
+import type { Team } from '../../src/model/team';
 
 const ok: Outcome = { ok: true, value: undefined };
 const kMinute_ms = 60_000;
@@ -13,6 +14,7 @@ export class ScriptedTimeline implements Timeline {
   readonly key: Signal<string>;
   readonly conversationId: Signal<bigint | undefined>;
   readonly peer: Signal<string>;
+  readonly peerId = signal(undefined);
   readonly peerGone: Signal<boolean>;
   readonly messages = signal<readonly ShownMessage[]>([]);
   readonly hasOlder = signal(false);
@@ -80,6 +82,7 @@ export class ScriptedTimeline implements Timeline {
     this.newBelow.value = 0;
     return Promise.resolve();
   }
+  jumpTo(): Promise<Outcome> { return Promise.resolve(ok); }
   send(body: string): void {
     this.typed_ += 1;
     this.draft.value = '';
@@ -120,7 +123,18 @@ export function clusterView(change: Partial<ClusterView> = {}, down: readonly nu
   };
 }
 
+const refuse = (): Promise<Outcome<never>> => Promise.resolve({ ok: false, unknown: false, reason: 'NO_SUCH_METHOD', message: 'This works once the upgrade of Parley is finished.' });
+
+// As at a node of the release before rooms.
+const team: Team = {
+  me: 1n,
+  people: { profile: () => undefined, show: () => () => undefined, refresh: () => undefined, describe: refuse },
+  rooms: { isLoaded: signal(true), changes: signal(0), refresh: () => Promise.resolve(), browse: refuse, find: refuse, members: refuse, create: refuse, update: refuse, join: refuse, leave: refuse, mute: refuse, changeMembers: refuse },
+  messages: { edit: refuse, retract: refuse, react: refuse, pin: refuse, story: refuse, pinned: refuse, search: refuse },
+};
+
 export class ScriptedApp implements App {
+  readonly team = signal(team);
   readonly session = signal<Session>({ kind: 'signed_in', name: 'ada', id: 1n });
   readonly connection = signal<Connection>({ kind: 'live', node: 'http://10.0.0.1:8080' });
   readonly conversations = signal<readonly ConversationRow[]>([]);
@@ -128,7 +142,17 @@ export class ScriptedApp implements App {
   readonly hasMoreConversations = signal(false);
   readonly totalUnread = signal(0);
   readonly queuedCount = signal(0);
-  readonly settings = { markRead: signal(true), theme: signal<Theme>('system') };
+  readonly settings = { markRead: signal(true), theme: signal<Theme>('system'), notify: signal(true), sound: signal(true) };
+  readonly notifications = { permission: signal('granted' as const), ask: () => Promise.resolve(), chime: () => true };
+  readonly access: Access = {
+    registration: () => Promise.resolve('open'),
+    link: () => Promise.resolve({ ok: false, unknown: false, reason: 'LINK_NOT_FOUND', message: 'This link has expired.' }),
+    resetPassword: () => Promise.resolve(ok),
+    sessions: () => Promise.resolve({ ok: true, value: { items: [{ id: '1', device: 'Firefox on Linux', address: '10.0.0.9', createdAt: new Date(), usedAt: new Date(), current: true }] } }),
+    endSessions: () => Promise.resolve(ok),
+    admin: signal(undefined),
+    checkStanding: () => Promise.resolve(),
+  };
   readonly clusterSignal = signal<ClusterView | null>(clusterView());
   readonly timelines = new Map<string, ScriptedTimeline>();
 

@@ -2,7 +2,7 @@
 import { inLatinLetters } from '../../model/names';
 import { kPasswordMaxBytes, kPasswordMinBytes, sizeBytes } from './bytes';
 
-export const kNameRule = 'Letters a–z, digits, dots, hyphens and underscores.';
+export const kNameRule = 'Letters a–z, digits, dots, hyphens and underscores. You can add your real name later.';
 export const kPasswordRule = 'At least 8 characters. Longer is safer.';
 const kNameMax = 32;
 

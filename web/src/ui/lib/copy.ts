@@ -20,7 +20,7 @@ function copySelection(text: string): boolean {
   box.value = text;
   box.readOnly = true;                           // no keyboard on a phone
   box.className = 'vh';
-  document.body.append(box);
+  (document.querySelector('dialog[open]') ?? document.body).append(box); // nothing behind a dialog can be selected
   box.select();
   try {
     // eslint-disable-next-line @typescript-eslint/no-deprecated -- the one way without HTTPS

@@ -11,13 +11,14 @@ const kTrailingPunctuation = '.,;:!?*_~';
 
 // Punctuation at the end belongs to the sentence, and a closing bracket too unless the address itself opened it.
 function trimmedLength(candidate: string): number {
+  const unopened = new Map(Object.entries(kClosing).map(([closing, opening]) => [closing, candidate.split(closing).length - candidate.split(opening).length]));
   let end = candidate.length;
   while (end > 0) {
     const last = candidate.charAt(end - 1);
-    const opening = kClosing[last];
-    if (opening !== undefined) {
-      const inside = candidate.slice(0, end);
-      if (inside.split(last).length <= inside.split(opening).length) break;
+    const count = unopened.get(last);
+    if (count !== undefined) {
+      if (count <= 0) break;
+      unopened.set(last, count - 1);
     } else if (!kTrailingPunctuation.includes(last)) {
       break;
     }
@@ -38,6 +39,9 @@ export function safeHref(candidate: string): URL | null {
   }
 }
 
+// It is in ASCII, so that a name in look-alike letters shows itself.
+export const hostOf = (url: URL): string => (url.protocol === 'mailto:' ? url.pathname : url.host);
+
 export function linkify(text: string): TextPiece[] {
   const pieces: TextPiece[] = [];
   let taken = 0;
@@ -46,8 +50,7 @@ export function linkify(text: string): TextPiece[] {
     const url = safeHref(/^www\./iu.test(shown) ? `https://${shown}` : shown);
     if (url === null) continue;
     if (match.index > taken) pieces.push({ kind: 'text', text: text.slice(taken, match.index) });
-    // The host is told apart from the text: it is in ASCII, so that a name in look-alike letters shows itself.
-    pieces.push({ kind: 'link', text: shown, href: url.href, host: url.protocol === 'mailto:' ? url.pathname : url.host });
+    pieces.push({ kind: 'link', text: shown, href: url.href, host: hostOf(url) });
     taken = match.index + shown.length;
   }
   if (taken < text.length) pieces.push({ kind: 'text', text: text.slice(taken) });

@@ -42,7 +42,7 @@ export function nextUnread(rows: readonly ConversationRow[], from: number, step:
   for (let tried = 1; tried <= rows.length; tried += 1) {
     const index = (((from < 0 && step === -1 ? rows.length : from) + step * tried) % rows.length + rows.length) % rows.length;
     const row = rows[index];
-    if (row !== undefined && index !== from && row.unread > 0) return row;
+    if (row !== undefined && index !== from && (row.unread > 0 || row.room?.mentions)) return row;
   }
   return null;
 }

@@ -37,6 +37,11 @@ export function fullLabel(at: Date): string {
   return format('full', { weekday: 'long', day: 'numeric', month: 'long', year: 'numeric', hour: '2-digit', minute: '2-digit', second: '2-digit' }).format(at);
 }
 
+// "25 Dec 2026, 09:41"
+export function momentLabel(at: Date): string {
+  return format('moment', { dateStyle: 'medium', timeStyle: 'short' }).format(at);
+}
+
 // The line between two days.
 export function dayLabel(at: Date, now: Date): string {
   const ago = dayNumber(now) - dayNumber(at);

@@ -1,5 +1,6 @@
 // Sentences that several views say in the same words.
 import type { Connection, Mark } from '../../model/contract';
+import type { Room } from '../../model/team';
 
 export function markName(mark: Mark): string {
   switch (mark) {
@@ -30,6 +31,15 @@ export function markMeaning(mark: Mark): string {
 
 export function plural(count: number, one: string, many: string): string {
   return `${count.toLocaleString('en')} ${count === 1 ? one : many}`;
+}
+
+// `count`: of whom these are the first.
+export function namesText(names: readonly string[], count: number): string {
+  return names.join(', ') + (count > names.length ? ` and ${plural(count - names.length, 'other', 'others')}` : '');
+}
+
+export function roomSummary({ archived, byInvitation, memberCount }: Room): string {
+  return `${archived ? 'Archived · ' : ''}${byInvitation ? 'Private · ' : ''}${plural(memberCount, 'member', 'members')}`;
 }
 
 const kKeepWriting = 'Keep writing. It will be sent later.';

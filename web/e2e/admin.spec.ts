@@ -1,0 +1,94 @@
+// An admin and a guest, from the invitation to the audit log.
+import type { Locator, Page } from '@playwright/test';
+
+import { Api } from './support/api';
+import { audit } from './support/axe';
+import { expect, test } from './support/test';
+
+// A cluster of its own, since its registration is closed here.
+test.use({ clusterOptions: { nodes: 1, proxied: false } });
+
+const press = (within: Page | Locator, name: string): Promise<void> => within.getByRole('button', { name, exact: true }).first().click();
+const choose = (within: Locator, name: string): Promise<void> => within.getByRole('radio', { name, exact: true }).click();
+
+test('an admin invites, resets a password, disables, and reads of it all', async ({ open, cluster, consoles }) => {
+  for (const status of [401, 403, 404] as const) consoles.expectRefusal(status);
+  const boss = await cluster.admin();
+  const { page } = await open({ as: boss, permissions: ['clipboard-read', 'clipboard-write'] });
+  const manage = page.getByRole('dialog', { name: 'Manage this chat' });
+  const copied = async (): Promise<string> => {
+    await press(manage, 'Copy link');
+    await expect(manage).toContainText('Copied.');
+    expect(await audit(page)).toEqual([]);
+    return page.evaluate(() => navigator.clipboard.readText());
+  };
+  await press(page, 'Invite people');
+  await choose(manage, 'Invited people');
+  await expect(manage).toContainText('only with an invitation link');
+  await press(manage, 'Make a link');
+  await press(manage, 'Revoke');
+  await expect(manage).toContainText('There are none.');
+  await press(manage, 'Make a link');
+  const invitation = await copied();
+
+  const guest = await open();
+  const door = guest.page.getByRole('main');
+  await test.step('an invitation is pasted into an open tab', async () => {
+    await press(door, 'Forgot your password?');
+    await expect(door).toContainText(/for an invitation link.*for a password link/);
+    await guest.page.goto(invitation);
+    await expect(door).toContainText(`${boss.name} invited you`);
+    await guest.fillDoor('li.wei', 'soon to be forgotten');
+    await press(door, 'Create account');
+    await guest.expectLive();
+    await expect(guest.page).toHaveURL(/#\/$/);
+  });
+
+  await test.step('other sessions are ended', async () => {
+    const elsewhere = await Api.logIn(cluster.origin(1), 'li.wei', 'soon to be forgotten');
+    await Api.logIn(cluster.origin(1), 'li.wei', 'soon to be forgotten');
+    const settings = await guest.openSettings();
+    await press(settings, 'End session');
+    await expect(settings.getByRole('listitem')).toHaveCount(2);
+    await press(settings, 'End all other sessions');
+    await expect(settings.getByRole('listitem')).toHaveText([/on Linux.*This device/]);
+    await expect(elsewhere.unread()).rejects.toThrow('unauthenticated');
+    await expect(guest.page.getByText('Invite people')).toHaveCount(0);
+  });
+
+  await test.step('a password link is opened while logged in', async () => {
+    await choose(manage, 'People');
+    await manage.getByLabel('Search people').fill('Li Wei');
+    await expect(manage.getByRole('listitem')).toHaveText(['li.wei']);
+    await press(manage, 'li.wei');
+    await press(manage, 'Make a password link');
+    await guest.page.goto(await copied());
+    await press(guest.page, 'Log out and use it');
+    await expect(door).toContainText('For li.wei.');
+    await guest.page.reload();
+    await door.getByLabel('New password').fill('one to be remembered');
+    expect(await audit(guest.page)).toEqual([]);
+    await press(door, 'Save and log in');
+    await guest.expectLive();
+    await expect(guest.page).toHaveURL(/#\/$/);
+  });
+
+  await test.step('neither a disabled account nor a used link opens the door', async () => {
+    await press(manage, 'Disable…');
+    await press(page, 'Disable');
+    await guest.logIn('li.wei', 'one to be remembered');
+    await expect(door.getByRole('alert')).toContainText('disabled');
+    await guest.page.goto(invitation);
+    await expect(door.locator('.notice')).toContainText('link');
+    await expect(guest.page).toHaveURL(/#\/$/);
+  });
+
+  await press(manage, 'Enable');
+  await press(manage, 'Make admin…');
+  await press(page, 'Make admin');
+  await expect(manage.getByRole('button', { name: 'li.wei Admin' })).toBeVisible();
+  await choose(manage, 'Audit log');
+  await expect(manage).toContainText(/li\.wei created an account with link \d+\./);
+  await manage.getByLabel('Only what admins did').check();
+  await expect(manage.getByRole('listitem')).toHaveText([/made li.wei an admin/, /made li.wei a member/, /disabled the account of li.wei/, /password link for li.wei/, /an invitation/, /revoked link/, /an invitation/, /to invited people/]);
+});

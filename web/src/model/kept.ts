@@ -1,0 +1,38 @@
+// A list that is kept for a start without a node. Changes that come in a bunch are written once.
+import { create, fromBinary, toBinary, type DescMessage, type MessageInitShape, type MessageShape } from '@bufbuild/protobuf';
+
+import type { Store } from './store';
+
+const kKeep_ms = 300;
+
+export class Kept<D extends DescMessage> {
+  private timer: ReturnType<typeof setTimeout> | undefined;
+  private isClosed = false;
+
+  constructor(
+    private readonly store: Store,
+    private readonly name: string,
+    private readonly schema: D,
+    private readonly content: () => MessageInitShape<D>,
+  ) {}
+
+  recall(): Promise<MessageShape<D> | undefined> {
+    return this.store.kept(this.name).then((bytes) => bytes && fromBinary(this.schema, bytes)).catch(() => undefined);
+  }
+
+  changed(): void {
+    if (!this.isClosed) this.timer ??= setTimeout(() => { this.write(); }, kKeep_ms);
+  }
+
+  // An answer that comes after a log-out must not be kept.
+  close(): void {
+    if (this.timer !== undefined) this.write();
+    this.isClosed = true;
+  }
+
+  private write(): void {
+    clearTimeout(this.timer);
+    this.timer = undefined;
+    this.store.keep(this.name, toBinary(this.schema, create(this.schema, this.content()))).catch(() => undefined);
+  }
+}

@@ -1,0 +1,96 @@
+// Tells of new messages while nobody looks at the page. Every tab hears of a message; one that is in front says so to the others, and
+// the leading tab notifies if none did.
+import { computed, effect, type ReadonlySignal } from '@preact/signals';
+
+import type { Message } from '../gen/parley/v1/api_pb';
+import type { App } from './contract';
+import { lastLine, peerOf } from './conversations';
+import type { Feed } from './feed';
+import type { Notices } from './notices';
+import { dateOf } from './reading';
+import type { RoomList } from './room_list';
+import { mentions } from './seats';
+import type { Tabs } from './tabs';
+import type { People } from './team';
+
+const kGather_ms = 400;
+const kOld_ms = 120_000;
+const kQuiet_ms = 3_000; // after a sound
+
+export interface NotifierWorld {
+  readonly notices: Notices;
+  readonly tabs: Tabs;
+  readonly feed: Pick<Feed, 'mayReplay'>;
+  readonly account: bigint;
+  readonly settings: App['settings'];
+  readonly unread: ReadonlySignal<ReadonlyMap<bigint, number>>;
+  readonly rooms: Pick<RoomList, 'seat' | 'isLoaded' | 'rows'>;
+  readonly people: People;
+}
+
+// A muted room silences @all, but not one's own name.
+function notifies(message: Message, { account, rooms }: NotifierWorld): boolean {
+  if (message.roomId !== 0n) return mentions(message, account, !rooms.seat(message.roomId)?.muted);
+  return message.senderId !== account && !message.read;
+}
+
+export class Notifier {
+  private readonly waiting = new Map<bigint, Message>(); // the newest of each conversation
+  private readonly stopWatching: () => void;
+  private timer: ReturnType<typeof setTimeout> | undefined;
+  private sounded_ms = 0;
+
+  constructor(private readonly world: NotifierWorld) {
+    const { tabs, unread, notices, rooms } = world;
+    const mentioning = computed(() => (rooms.isLoaded.value ? rooms.rows.value.filter(({ room }) => room?.mentions).length : undefined));
+    tabs.listen((message) => { if (message.kind === 'in_front') this.waiting.clear(); });
+    const notLoaded = unread.peek();
+    this.stopWatching = effect(() => {
+      if (tabs.isLeader.value && unread.value !== notLoaded && mentioning.value !== undefined) notices.close((id) => this.isRead(id));
+    });
+  }
+
+  close(): void {
+    clearTimeout(this.timer);
+    this.stopWatching();
+    this.world.notices.close(() => true);
+  }
+
+  take(message: Message): void {
+    const { tabs, notices } = this.world;
+    if (!notifies(message, this.world)) return;
+    if (notices.isInFront()) {
+      tabs.post({ kind: 'in_front' });
+    } else if (tabs.isLeader.peek() && !this.isReplayed(message)) {
+      this.waiting.set(message.conversationId, message);
+      this.timer ??= setTimeout(() => { this.tell(); }, kGather_ms);
+    }
+  }
+
+  // Not by its age alone: this machine's clock may be wrong.
+  private isReplayed(message: Message): boolean {
+    return this.world.feed.mayReplay && Date.now() - Number(dateOf(message.sentAt)) > kOld_ms;
+  }
+
+  private isRead(conversationId: bigint): boolean {
+    return !this.world.unread.peek().get(conversationId) && !this.world.rooms.seat(conversationId)?.mentionCount;
+  }
+
+  private tell(): void {
+    const { notices, settings, people, account } = this.world;
+    for (const [conversationId, message] of this.waiting) {
+      if (this.isRead(conversationId) || notices.isInFront()) continue;
+      const sounds = settings.sound.peek() && Date.now() - this.sounded_ms > kQuiet_ms;
+      if (sounds) this.sounded_ms = Date.now();
+      // Where this tab may make no sound, the system makes its own.
+      const silent = !sounds || notices.chime();
+      const peer = peerOf(message, account).name;
+      const displayName = people.profile(message.senderId)?.displayName;
+      const sender = displayName ? `${displayName} (${message.sender})` : message.sender;
+      const title = message.roomId === 0n ? sender : `${sender} in ${peer}`;
+      if (settings.notify.peek()) notices.show({ conversationId, peer, title, body: lastLine(message.body), silent });
+    }
+    this.waiting.clear();
+    this.timer = undefined;
+  }
+}

@@ -1,0 +1,46 @@
+// How far rooms were read. Each mark is a write of the cluster: the first goes soon, those after it are gathered for seconds.
+import { signal, type ReadonlySignal } from '@preact/signals';
+
+import { RoomService } from '../gen/parley/v1/api_pb';
+import { pause, type Caller } from '../api/caller';
+import { finished } from './reading';
+
+const kGather_ms = 250;
+const kBetween_ms = 3_000;
+const kNoSeat = ['NOT_IN_ROOM', 'ROOM_NOT_FOUND'];
+
+export class RoomMarks {
+  readonly seen = signal<ReadonlyMap<bigint, bigint>>(new Map()); // by room: up to which message
+  private readonly untold = new Set<bigint>();
+
+  constructor(
+    private readonly caller: Caller,
+    private readonly mayWrite: ReadonlySignal<boolean>,
+    private readonly over: AbortSignal,
+  ) {}
+
+  add(roomId: bigint, upTo: bigint): void {
+    if (upTo <= this.upTo(roomId)) return;
+    this.seen.value = new Map(this.seen.peek()).set(roomId, upTo);
+    if (!this.untold.has(roomId)) void this.tell(roomId);
+  }
+
+  private upTo(roomId: bigint): bigint {
+    return this.seen.peek().get(roomId) ?? 0n;
+  }
+
+  private async tell(roomId: bigint): Promise<void> {
+    this.untold.add(roomId);
+    await pause(kGather_ms, this.over);
+    let told = 0n;
+    while (told < this.upTo(roomId) && !this.over.aborted) {
+      const upTo = this.upTo(roomId);
+      if (this.mayWrite.peek()) {
+        const outcome = await finished(this.caller.write(RoomService.method.markRoomRead, (requestId) => ({ roomId, upTo, requestId }), { signal: this.over }));
+        if (outcome.ok || kNoSeat.includes(outcome.reason)) told = upTo;
+      }
+      await pause(kBetween_ms, this.over);
+    }
+    this.untold.delete(roomId);
+  }
+}

@@ -1,0 +1,51 @@
+// Small parts that several dialogs have.
+import type { ComponentChild } from 'preact';
+import { useId } from 'preact/hooks';
+
+interface SwitchProps {
+  readonly label: string;
+  readonly hint?: string;
+  readonly on: boolean;
+  readonly disabled?: boolean;
+  readonly change: (on: boolean) => void;
+}
+
+export function Switch({ label, hint, on, disabled = false, change }: SwitchProps) {
+  const id = useId();
+  return (
+    <label class="switch">
+      <input type="checkbox" checked={on} disabled={disabled} aria-describedby={id} onChange={(event) => { change(event.currentTarget.checked); }} />
+      <span>{label}</span>
+      <span class="field-hint" id={id}>{hint}</span>
+    </label>
+  );
+}
+
+interface ChoicesProps<T extends string> {
+  readonly label: string;
+  readonly among: Readonly<Record<T, string>>;   // three, with their labels
+  readonly chosen: T | undefined;
+  readonly choose: (value: T) => void;
+}
+
+export function Choices<T extends string>({ label, among, chosen, choose }: ChoicesProps<T>) {
+  return (
+    <div class="choices" role="radiogroup" aria-label={label}>
+      {(Object.keys(among) as T[]).map((value) => (
+        <label key={value}><input type="radio" name={label} value={value} checked={chosen === value} onChange={() => { choose(value); }} />{among[value]}</label>
+      ))}
+    </div>
+  );
+}
+
+export function SmallButton({ children, click }: { readonly children: string; readonly click: () => void }) {
+  return <button type="button" class="button button-small" onClick={click}>{children}</button>;
+}
+
+export function IconButton({ label, children, click }: { readonly label: string; readonly children: ComponentChild; readonly click: () => void }) {
+  return <button type="button" class="icon-button" aria-label={label} data-tip={label} onClick={click}>{children}</button>;
+}
+
+export function Problem({ text }: { readonly text: string | undefined }) {
+  return text === undefined ? null : <div class="notice notice-red" role="alert">{text}</div>;
+}

@@ -1,0 +1,122 @@
+// The part of Markdown that messages have, as data. It is stricter than CommonMark, since most people do not mean to write any:
+// underscores and backslashes mean nothing, stars count only around words, and what is not closed stays as typed. One pass.
+import { hostOf, linkify, safeHref, type TextPiece } from './linkify';
+
+export type Span =
+  | TextPiece
+  | { readonly kind: 'code'; readonly text: string }
+  | { readonly kind: 'named_link'; readonly text: string; readonly href: string; readonly host: string }
+  | { readonly kind: 'em' | 'strong'; readonly spans: readonly Span[] };
+
+export interface Item { readonly number: string | undefined; readonly indent: number; readonly spans: readonly Span[] }
+
+export type Block =
+  | { readonly kind: 'text' | 'quote'; readonly spans: readonly Span[] }
+  | { readonly kind: 'code'; readonly text: string }
+  | { readonly kind: 'list'; readonly items: readonly Item[] };
+
+// Each stops at the next sign of its own kind, which keeps the search linear. Some people type an apostrophe as a backtick.
+const kCode = /(?<![\p{sc=Latin}\p{sc=Cyrillic}\d`])(`{1,3})([^`\n]+)\1(?!`)/u;
+const kNamedLink = /\[([^[\]\n\u202a-\u202e\u2066-\u2069]{1,200})\]\(((?:[^\s()]|\([^\s()]*\))+)\)/u;
+const kToken = new RegExp(`${kCode.source}|${kNamedLink.source}|\\*+|\\n`, 'gu');
+const kOpens = /(?<=^|[\s\p{Ps}\p{Pi}"'—，。：])\*{1,3}[\p{L}\p{N}\p{Sc}\p{So}\p{Ps}\p{Pi}"'`#@¿¡]/uy;
+const kCloses = /(?<![\s/\\(])\*{1,3}(?:$|[\s\p{Pe}\p{Pf}\p{Pd}"'…，。：！？]|[.,;:!?](?!\w))/uy;
+const kFence = /^```[\w+#.-]* *$/u;
+const kQuote = /^>(?: |$)/u;
+const kItem = /^( {0,8})(?:[-*]|(\d{1,3}[.)])) (?=\S)/u;
+
+function isAt(pattern: RegExp, text: string, at: number): boolean {
+  pattern.lastIndex = at;
+  return pattern.test(text);
+}
+
+// Signs that meant nothing join their neighbours again: they may be part of an address.
+function joined(parts: readonly (Span | string)[]): Span[] {
+  const runs: (Span | string)[] = [];
+  for (const part of parts) {
+    const last = runs.at(-1);
+    if (typeof part === 'string' && typeof last === 'string') runs[runs.length - 1] = last + part;
+    else runs.push(part);
+  }
+  return runs.flatMap((run) => (typeof run === 'string' ? linkify(run) : run));
+}
+
+function stressed(stars: number, spans: readonly Span[]): Span {
+  return { kind: stars === 1 ? 'em' : 'strong', spans: stars === 3 ? [stressed(1, spans)] : spans };
+}
+
+export function spansOf(text: string): Span[] {
+  const parts: (Span | string)[] = [];
+  let open: { readonly stars: number; readonly at: number }[] = []; // one of each length at most, which bounds the depth
+  let taken = 0;
+  for (const match of text.matchAll(kToken)) {
+    const [token, , code, name, address = ''] = match;
+    parts.push(text.slice(taken, match.index));
+    taken = match.index + token.length;
+    if (code !== undefined) {
+      parts.push({ kind: 'code', text: code });
+    } else if (name !== undefined) {
+      const url = safeHref(address);
+      parts.push(url === null ? token : { kind: 'named_link', text: name, href: url.href, host: hostOf(url) });
+    } else if (token === '\n') {
+      open = [];
+      parts.push(token);
+    } else {
+      const stars = token.length;
+      const same = open.find((each) => each.stars === stars);
+      // Three stars may end one and two together.
+      const closed = !isAt(kCloses, text, match.index) ? [] : same ? [same] : stars === 3 && open.length === 2 ? [...open].reverse() : [];
+      for (const each of closed) {
+        parts.push(stressed(each.stars, joined(parts.splice(each.at).slice(1))));
+        open = open.filter(({ at }) => at < each.at);
+      }
+      if (closed.length > 0) continue;
+      if (isAt(kOpens, text, match.index)) open = [...open.filter((each) => each !== same), { stars, at: parts.length }];
+      parts.push(token);
+    }
+  }
+  return joined([...parts, text.slice(taken)]);
+}
+
+export const plainText = (spans: readonly Span[]): string => spans.map((span) => ('spans' in span ? plainText(span.spans) : span.text)).join('');
+
+function itemOf(line: string): Item {
+  const [head = '', indent = '', number] = kItem.exec(line) ?? [];
+  return { number, indent: indent.length, spans: spansOf(line.slice(head.length)) };
+}
+
+export function blocksOf(text: string): Block[] {
+  const lines = text.split('\n');
+  const endsFence = lines.map((line) => line.trimEnd() === '```');
+  const lastFence = endsFence.lastIndexOf(true);
+  const blocks: Block[] = [];
+  let taken = 0;
+  let at = 0;
+  const run = (pattern: RegExp): string[] => {
+    let end = at;
+    while (pattern.test(lines[end] ?? '')) end += 1;
+    return lines.slice(at, end);
+  };
+  const add = (block: Block, count: number): void => {
+    if (taken < at) blocks.push({ kind: 'text', spans: spansOf(`${lines.slice(taken, at).join('\n')}\n`) });
+    blocks.push(block);
+    taken = at += count;
+  };
+  while (at < lines.length) {
+    const line = lines[at] ?? '';
+    const items = run(kItem);
+    if (at < lastFence && kFence.test(line)) {
+      const code = lines.slice(at + 1, endsFence.indexOf(true, at + 1));
+      add({ kind: 'code', text: code.join('\n') }, code.length + 2);
+    } else if (line.startsWith('> ')) {
+      const quoted = run(kQuote);
+      add({ kind: 'quote', spans: spansOf(quoted.map((each) => each.slice(2)).join('\n')) }, quoted.length);
+    } else if (items.length > 1) { // one alone is a date, a signature or a correction
+      add({ kind: 'list', items: items.map(itemOf) }, items.length);
+    } else {
+      at += 1;
+    }
+  }
+  if (taken < at) blocks.push({ kind: 'text', spans: spansOf(lines.slice(taken).join('\n')) });
+  return blocks;
+}

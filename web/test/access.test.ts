@@ -1,0 +1,50 @@
+// The door and the admin's calls, where real nodes do not easily show them.
+import { create } from '@bufbuild/protobuf';
+import { Code, createRouterTransport, type ConnectRouter } from '@connectrpc/connect';
+import { signal } from '@preact/signals';
+import { expect, test } from 'vitest';
+
+import { Caller } from '../src/api/caller';
+import { Nodes } from '../src/api/nodes';
+import { RequestIds } from '../src/api/request_ids';
+import { AccountService, ActionSchema, AuditEntrySchema, Standing } from '../src/gen/parley/v1/api_pb';
+import { createAccess } from '../src/model/access';
+import { sentenceOf } from '../src/model/audit_words';
+import type { Session } from '../src/model/contract';
+import { ticketOf } from '../src/ui/lib/place';
+import { refusal } from './fake_cluster';
+
+const callerOf = (routes: (router: ConnectRouter) => unknown): Caller => new Caller(new Nodes('http://127.0.0.1:8081'), () => createRouterTransport(routes), new RequestIds());
+
+test('registration is open at a node of an older release', async () => {
+  const caller = callerOf((router) => router.rpc(AccountService.method.getRegistration, () => { throw refusal(Code.Unimplemented, 'NO_SUCH_METHOD'); }));
+  expect(await createAccess(caller, signal<Session>({ kind: 'signed_out' })).registration()).toBe('open');
+});
+
+test('who logs in after an admin is none', async () => {
+  const session = signal<Session>({ kind: 'signed_in', name: 'ann', id: 1n });
+  const access = createAccess(callerOf((router) => router.rpc(AccountService.method.getAccount, () => ({ standing: Standing.ADMIN }))), session);
+  await access.checkStanding();
+  expect(access.admin.value).toBeDefined();
+  session.value = { kind: 'signed_in', name: 'ben', id: 2n };
+  expect(access.admin.value).toBeUndefined();
+});
+
+test('too many guesses end a call, also after an attempt without an answer', async () => {
+  let calls = 0;
+  const caller = callerOf((router) => router.rpc(AccountService.method.changePassword, () => {
+    throw ++calls === 1 ? new TypeError('fetch failed') : refusal(Code.ResourceExhausted, 'TOO_MANY_GUESSES', { field: 'password' });
+  }));
+  await expect(caller.write(AccountService.method.changePassword, (requestId) => ({ requestId }))).rejects.toMatchObject({ reason: 'TOO_MANY_GUESSES' });
+  expect(calls).toBe(2);
+});
+
+test('every action of the audit log has a sentence of its own', () => {
+  const sentences = ActionSchema.values.map(({ number }) => sentenceOf(create(AuditEntrySchema, { action: number, subject: 'ben' })));
+  expect(new Set(sentences).size).toBe(sentences.length);
+  expect(sentences).toContain('The operator made ben an admin.');
+});
+
+test('a code is read without what a mail put behind it', () => {
+  expect(['#/invite/a-B_1).', '#/reset/x%20', '#/invite/', '#/with/invite/1'].map(ticketOf)).toEqual([{ kind: 'invite', code: 'a-B_1' }, { kind: 'reset', code: 'x' }, null, null]);
+});

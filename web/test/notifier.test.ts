@@ -1,0 +1,66 @@
+// Which messages notify, in a browser with two tabs. What must not notify is followed by what must, so that nothing is slept for.
+import { afterEach, beforeEach, expect, test } from 'vitest';
+
+import { FakeBrowser, until, type Tab } from './browser';
+import { FakeCluster } from './fake_cluster';
+
+let cluster: FakeCluster;
+let browser: FakeBrowser;
+let leader: Tab;
+let follower: Tab;
+
+async function shownAfterCarol(): Promise<string[]> {
+  cluster.sendFrom('carol', 'alice', 'last');
+  await until(() => browser.notices.some(({ peer }) => peer === 'carol'));
+  return browser.notices.map(({ body }) => body);
+}
+
+beforeEach(async () => {
+  cluster = new FakeCluster();
+  for (const name of ['alice', 'bob', 'carol']) cluster.addPerson(name);
+  browser = FakeBrowser.of(cluster);
+  leader = browser.openTab();
+  await leader.signIn('alice');
+  follower = browser.openTab();
+  await follower.isLive();
+});
+afterEach(() => { leader.close(); follower.close(); });
+
+test('a conversation notifies once, until it is read or its reader logs out', async () => {
+  const ids = ['one', 'two'].map((body) => cluster.sendFrom('bob', 'alice', body).id);
+  cluster.sendFrom('alice', 'bob', 'my own');
+  expect(await shownAfterCarol()).toEqual(['two', 'last']);
+  expect(browser.chimes).toBe(1);
+  cluster.markReadBy('alice', ids);
+  await until(() => browser.notices.length === 1);
+  await follower.app.logOut();
+  expect(browser.notices).toEqual([]);
+});
+
+test('nothing notifies while any tab is in front', async () => {
+  for (const [index, tab] of [leader, follower].entries()) {
+    browser.inFront = tab;
+    cluster.sendFrom('bob', 'alice', 'seen');
+    await until(() => follower.app.totalUnread.value === index + 1);
+  }
+  browser.inFront = undefined;
+  expect(await shownAfterCarol()).toEqual(['last']);
+});
+
+test('old messages of a stream that has just begun do not notify', async () => {
+  cluster.clockAhead_ms = -3_600_000;
+  cluster.sendFrom('bob', 'alice', 'an hour ago');
+  cluster.clockAhead_ms = 0;
+  expect(await shownAfterCarol()).toEqual(['last']);
+});
+
+test('sound and notifications are switched off each by itself', async () => {
+  follower.app.settings.sound.value = false;
+  await shownAfterCarol();
+  expect([browser.chimes, browser.notices[0]?.silent]).toEqual([0, true]);
+  follower.app.settings.sound.value = true;
+  follower.app.settings.notify.value = false;
+  cluster.sendFrom('bob', 'alice', 'heard only');
+  await until(() => browser.chimes === 1);
+  expect(browser.notices).toHaveLength(1);
+});

@@ -1,0 +1,132 @@
+// Rooms in the model: counts while answers and events race, read marks, who is notified, and profiles.
+import { create, type MessageInitShape } from '@bufbuild/protobuf';
+import { signal } from '@preact/signals';
+import { afterEach, expect, test, vi } from 'vitest';
+
+import type { Caller } from '../src/api/caller';
+import { ListRoomsResponseSchema, MemberChange, MessageSchema, WatchResponseSchema, type WatchResponse } from '../src/gen/parley/v1/api_pb';
+import type { Notice } from '../src/model/notices';
+import { Notifier, type NotifierWorld } from '../src/model/notifier';
+import { Profiles } from '../src/model/profiles';
+import type { Reading } from '../src/model/reading';
+import { RoomList } from '../src/model/room_list';
+import { RoomMarks } from '../src/model/room_marks';
+import { openStore } from '../src/model/store';
+
+const kMe = 1n;
+afterEach(() => { vi.useRealTimers(); });
+
+// Three rooms as a node has them. An event's position is its place in the log.
+class Truth {
+  readonly log: WatchResponse[] = [];
+  private readonly seats = new Map<bigint, { readUpTo: bigint; muted: boolean }>();
+
+  step(below: (bound: number) => number): void {
+    const [roomId, position, kind] = [BigInt(1 + below(3)), BigInt(this.log.length + 1), below(20)];
+    const emit = (event: NonNullable<MessageInitShape<typeof WatchResponseSchema>['event']>) => this.log.push(create(WatchResponseSchema, { position, event }));
+    const seat = this.seats.get(roomId);
+    if (!seat || kind === 0) {
+      if (!this.seats.delete(roomId)) this.seats.set(roomId, { readUpTo: position, muted: false });
+      emit({ case: 'roomChanged', value: { room: { id: roomId, name: String(roomId) }, change: seat ? MemberChange.REMOVE : MemberChange.ADD, accountIds: [kMe] } });
+    } else if (kind < 5) {
+      Object.assign(seat, { readUpTo: this.after(roomId, seat.readUpTo)[below(4)]?.id ?? seat.readUpTo, muted: kind === 1 });
+      emit({ case: 'seatChanged', value: { roomId, ...seat } });
+    } else {
+      emit({ case: 'message', value: { id: position, roomId, senderId: BigInt(1 + below(3)), details: { mentionsAll: kind === 5, mentionedIds: [BigInt(below(3))] } } });
+    }
+  }
+
+  answer() {
+    const rooms = [...this.seats].sort(([a], [b]) => Number(a - b)).map(([id, seat]) => {
+      const unread = this.after(id, seat.readUpTo).filter(({ senderId }) => senderId !== kMe);
+      const mentionCount = unread.filter(({ details }) => details!.mentionsAll || details!.mentionedIds[0] === kMe).length;
+      return { id, name: String(id), seat: { ...seat, unreadCount: unread.length, mentionCount, lastMessage: { messageId: this.after(id, 0n).at(-1)?.id ?? 0n } } };
+    });
+    return create(ListRoomsResponseSchema, { rooms, asOf: { position: BigInt(this.log.length) } });
+  }
+
+  private after(roomId: bigint, position: bigint) {
+    return this.log.slice(Number(position)).flatMap(({ event }) => (event.case === 'message' && event.value.roomId === roomId ? event.value : []));
+  }
+}
+
+test('counts agree with a model, however lists and events overtake each other', async () => {
+  for (let seed = 1; seed <= 300; ++seed) {
+    let state = seed * 7_919;
+    const below = (bound: number): number => (state = (state * 48_271) % 2_147_483_647) % bound;
+    const truth = new Truth();
+    const onTheWay: (() => void)[] = [];
+    let heard = 0;
+    const all = () => new Promise((resolve) => { onTheWay.push(resolve.bind(null, [truth.answer()])); });
+    const list = new RoomList({
+      reading: { all } as unknown as Reading, store: await openStore(undefined), account: kMe, entries: () => [], seen: () => new Map(),
+      feed: { since: (position) => truth.log.slice(Number(position), heard), hasAllSince: () => true },
+    });
+    const load = (): void => { void list.load().then(({ isWhole }) => { if (!isWhole) load(); }); };
+    while (truth.log.length < 60 || heard < truth.log.length || onTheWay.length > 0) {
+      const turn = below(20);
+      if (turn < 8 && truth.log.length < 60) truth.step(below);
+      else if (turn < 16) { if (heard < truth.log.length && list.apply(truth.log[heard++]!)) load(); }
+      else if (turn === 16) load();
+      else onTheWay.splice(below(onTheWay.length || 1), 1)[0]?.();
+      await new Promise(setImmediate);
+    }
+    expect(list.rows.value.map(({ id, unread, room }) => [id, unread, room?.mentions]), `seed ${seed}`)
+      .toEqual(truth.answer().rooms.map(({ id, seat }) => [id, seat?.muted ? 0 : seat?.unreadCount, seat?.mentionCount]));
+    list.close();
+  }
+});
+
+test('reading a busy room costs a write every few seconds, and the last mark waits for a cluster that takes it', async () => {
+  vi.useFakeTimers();
+  const told: bigint[] = [];
+  const mayWrite = signal(true);
+  const write = (_method: unknown, request: () => { upTo: bigint }) => Promise.resolve(told.push(request().upTo));
+  const marks = new RoomMarks({ write } as unknown as Caller, mayWrite, new AbortController().signal);
+  for (let id = 1n; id <= 100n; ++id) {
+    marks.add(7n, id);
+    await vi.advanceTimersByTimeAsync(100);
+  }
+  mayWrite.value = false;
+  await vi.advanceTimersByTimeAsync(60_000);
+  expect(told).toHaveLength(4);
+  mayWrite.value = true;
+  await vi.advanceTimersByTimeAsync(60_000);
+  expect(told.slice(4)).toEqual([100n]);
+});
+
+test("only mentions notify, and in a muted room only one's own name", () => {
+  vi.useFakeTimers();
+  const shown: string[] = [];
+  const notifier = new Notifier({
+    account: kMe, feed: {}, unread: signal(new Map()), tabs: { listen: vi.fn(), isLeader: signal(true) }, people: { profile: vi.fn() },
+    settings: { sound: signal(false), notify: signal(true) }, rooms: { seat: (id: bigint) => ({ muted: id === 8n, mentionCount: 1 }) },
+    notices: { isInFront: () => false, show: ({ title, body }: Notice) => shown.push(`${title}: ${body}`) },
+  } as unknown as NotifierWorld);
+  for (const [roomId, room] of [[7n, 'loud'], [8n, 'muted']] as const) {
+    for (const [body, details] of Object.entries({ other: { mentionedIds: [3n] }, all: { mentionsAll: true }, me: { mentionedIds: [kMe] } })) {
+      notifier.take(create(MessageSchema, { roomId, conversationId: roomId, sender: 'bob', senderId: 2n, body, details: { room, ...details } }));
+      vi.runAllTimers();
+    }
+  }
+  expect(shown).toEqual(['bob in #loud: all', 'bob in #loud: me', 'bob in #muted: me']);
+});
+
+test('profiles are asked for those in view; an event changes the name and not the presence', async () => {
+  vi.useFakeTimers();
+  const asked: bigint[][] = [];
+  const read = (_method: unknown, request: () => { accountIds: bigint[] }) => {
+    asked.push(request().accountIds);
+    return Promise.resolve({ profiles: [{ accountId: 2n, displayName: 'Old', online: true }], asOf: { position: 5n } });
+  };
+  const people = new Profiles({} as Caller, { read } as unknown as Reading, await openStore(undefined), kMe);
+  people.show([2n]);
+  const hide = people.show([2n, 3n]);
+  await vi.advanceTimersByTimeAsync(30_000);
+  people.apply(create(WatchResponseSchema, { position: 6n, event: { case: 'profileChanged', value: { accountId: 2n, displayName: 'New' } } }));
+  expect(people.profile(2n)?.online).toBe(true);
+  hide();
+  people.refresh();
+  await vi.runAllTimersAsync();
+  expect([asked, people.profile(2n)?.displayName]).toEqual([[[2n, 3n], [2n]], 'New']);
+});
