@@ -28,7 +28,7 @@ std::int64_t below_limit_at_ms(const std::vector<std::int64_t>& latest_first_ms,
 }  // namespace
 
 AccessTable::AccessTable(SQLite::Database& db, const StateFormat& format)
-    : sql_(db, format, StateFormat::access),
+    : sql_(db, format, StateFormat::teams),
       oldest_account_(db, "SELECT id FROM account WHERE alive = 1 ORDER BY id LIMIT 1") {}
 
 Registration AccessTable::registration() {

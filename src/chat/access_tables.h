@@ -67,7 +67,7 @@ class AccessTable {
 
 class AuditTable {
  public:
-  AuditTable(SQLite::Database& db, const StateFormat& format) : sql_(db, format, StateFormat::access) {}
+  AuditTable(SQLite::Database& db, const StateFormat& format) : sql_(db, format, StateFormat::teams) {}
 
   // The oldest entry of its shelf goes, where that has more than `kept`.
   void append(const AuditEntry& entry, std::int64_t kept);
@@ -81,7 +81,7 @@ class AuditTable {
 
 class GuessTable {
  public:
-  GuessTable(SQLite::Database& db, const StateFormat& format) : sql_(db, format, StateFormat::access) {}
+  GuessTable(SQLite::Database& db, const StateFormat& format) : sql_(db, format, StateFormat::teams) {}
   void forget_cached() { first_expiry_ms_.reset(); }
 
   // An account is at home in the last networks that it has come in from.

@@ -18,7 +18,7 @@ constexpr std::size_t kMaxPasswordHashBytes = 256;
 constexpr std::size_t kMaxAddressBytes = 512;
 constexpr std::size_t kMaxKeyBytes = 4'096;  // one character may fold to 18
 constexpr std::size_t kCharBytes = 4;
-constexpr std::array<std::uint32_t, 3> kNewestCommandByFormat = {13, 20, 27};
+constexpr std::array<std::uint32_t, 2> kNewestCommandByFormat = {13, 27};
 static_assert(kNewestCommandByFormat.back() == kNewestCommand);
 
 // An id is a position, and SQLite's integers are signed.
@@ -164,12 +164,10 @@ const Origin* origin(const Command& command) { return part_of<Origin>(command); 
 
 StateFormat format_of(const Command& command) {
   if (const auto* const send = std::get_if<SendMessage>(&command)) {
-    return send->is_plain() ? StateFormat::first : StateFormat::rooms;
+    return send->is_plain() ? StateFormat::first : StateFormat::teams;
   }
-  if (command.index() >= newest_command_of(StateFormat::access)) {
-    return StateFormat::rooms;
-  }
-  return origin(command) != nullptr ? StateFormat::access : StateFormat::first;
+  const bool is_old = command.index() < newest_command_of(StateFormat::first) && origin(command) == nullptr;
+  return is_old ? StateFormat::first : StateFormat::teams;
 }
 
 std::uint32_t newest_command_of(StateFormat format) {

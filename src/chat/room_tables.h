@@ -17,7 +17,7 @@ namespace parley::chat {
 class RoomTable {
  public:
   RoomTable(SQLite::Database& db, const StateFormat& format, std::size_t cache_limit)
-      : sql_(db, format, StateFormat::rooms), rooms_(cache_limit), listeners_(cache_limit) {}
+      : sql_(db, format, StateFormat::teams), rooms_(cache_limit), listeners_(cache_limit) {}
   void forget_cached();
 
   // Both are kept in memory: a send asks SQLite nothing.
@@ -71,7 +71,7 @@ struct ReactionRow {
 
 class DetailTable {
  public:
-  DetailTable(SQLite::Database& db, const StateFormat& format) : sql_(db, format, StateFormat::rooms) {}
+  DetailTable(SQLite::Database& db, const StateFormat& format) : sql_(db, format, StateFormat::teams) {}
 
   // Nothing: it has no earlier text and no reaction either.
   [[nodiscard]] std::optional<DetailRow> find(MessageId message);
@@ -107,7 +107,7 @@ struct ProfileRow {
 class ProfileTable {
  public:
   ProfileTable(SQLite::Database& db, const StateFormat& format)
-      : sql_(db, format, StateFormat::rooms), accounts_(db, format, StateFormat::first) {}
+      : sql_(db, format, StateFormat::teams), accounts_(db, format, StateFormat::first) {}
 
   [[nodiscard]] ProfileRow find(AccountId account);
   void put(AccountId account, const ProfileRow& row);

@@ -115,7 +115,7 @@ ALTER TABLE state ADD COLUMN hash INTEGER NOT NULL DEFAULT 0;
 ALTER TABLE state ADD COLUMN hash_position INTEGER NOT NULL DEFAULT 0;
 )sql";
 
-constexpr const char* kAccessTables = R"sql(
+constexpr const char* kTeamTables = R"sql(
 CREATE TABLE setting (id INTEGER PRIMARY KEY, value INTEGER NOT NULL) STRICT;
 
 CREATE TABLE standing (account INTEGER PRIMARY KEY, standing INTEGER NOT NULL) STRICT;
@@ -167,9 +167,7 @@ CREATE TABLE guess (
 ) STRICT;
 CREATE INDEX guess_by_name ON guess (name);
 CREATE INDEX guess_by_network ON guess (network);
-)sql";
 
-constexpr const char* kRoomTables = R"sql(
 CREATE TABLE room (
   id INTEGER PRIMARY KEY,
   name TEXT NOT NULL,
@@ -239,7 +237,7 @@ CREATE TABLE profile (
 )sql";
 
 // What each format adds to the one before.
-constexpr std::array<const char*, kStateFormat> kFormatSteps = {kTables, kAccessTables, kRoomTables};
+constexpr std::array<const char*, kStateFormat> kFormatSteps = {kTables, kTeamTables};
 
 int pragma_of(SQLite::Database& db, const char* pragma) { return db.execAndGet(pragma).getInt(); }
 

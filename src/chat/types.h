@@ -29,7 +29,7 @@ using MessageId = base::StrongId<struct MessageIdTag>;
 using PasswordVersion = base::StrongId<struct PasswordVersionTag>;
 
 // Which tables a state has, named by what came with them.
-enum class StateFormat : std::uint8_t { first = 1, access = 2, rooms = 3 };
+enum class StateFormat : std::uint8_t { first = 1, teams = 2 };
 
 // What is kept of a token (SHA-256 or BLAKE2b-256 of its 32 random bytes). The token itself is never stored.
 struct SessionHash {

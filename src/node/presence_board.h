@@ -21,7 +21,7 @@ class PresenceBoard {
   void heard(const Hello& hello) {
     const std::scoped_lock lock(mutex_);
     listeners_.erase(hello.self.id);
-    if (hello.has_state() && hello.newest_command >= chat::newest_command_of(chat::StateFormat::rooms)) {
+    if (hello.has_state() && hello.newest_command >= chat::newest_command_of(chat::StateFormat::teams)) {
       listeners_.insert(hello.self.id);
     }
   }

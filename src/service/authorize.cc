@@ -215,7 +215,7 @@ void read_as_admin(const CallBasePtr& call, Query query) {
 void write_as_admin(const CallBasePtr& call,
                     std::function<chat::Command(const std::optional<chat::Authority>&)> make,
                     WriteAnswer answer) {
-  with_format(call, chat::StateFormat::access,
+  with_format(call, chat::StateFormat::teams,
               [call, make = std::move(make), answer = std::move(answer)]() mutable {
                 if (call->is_operator()) {
                   write_command(call, make(std::nullopt), std::move(answer));

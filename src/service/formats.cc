@@ -66,7 +66,7 @@ void write_formatted(const CallBasePtr& call, const std::string& request_id, cha
 }
 
 std::optional<chat::Origin> origin_if_understood(const CallBase& call) {
-  return may_use(call, chat::StateFormat::access) ? std::optional(call.origin()) : std::nullopt;
+  return may_use(call, chat::StateFormat::teams) ? std::optional(call.origin()) : std::nullopt;
 }
 
 }  // namespace parley::service

@@ -164,7 +164,7 @@ void send_messages(const SendManyCall& call) {
   }
   const bool are_plain = std::ranges::all_of(messages, &chat::SendMessage::is_plain);
   const auto sending = std::make_shared<Sending>(call, std::move(messages));
-  with_format(call, are_plain ? chat::StateFormat::first : chat::StateFormat::rooms, [call, sending] {
+  with_format(call, are_plain ? chat::StateFormat::first : chat::StateFormat::teams, [call, sending] {
     find_writer(call,
                 {.known = [sending](const chat::Authority& author) { send_all(sending, author); },
                  .ended = [sending](const chat::SessionHash& session,

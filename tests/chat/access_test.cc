@@ -59,7 +59,7 @@ TEST_F(Access, TheFormatIsRaisedByTheFirstCommandThatNeedsItAndTakenBackWithIt) 
   EXPECT_EQ(world_.read().format(), StateFormat::first);
   EXPECT_EQ(world_.machine().recount_some(3), Recount::under_way);
   world_.replay();
-  EXPECT_EQ(world_.read().format(), StateFormat::access);
+  EXPECT_EQ(world_.read().format(), StateFormat::teams);
   EXPECT_EQ(world_.read().standing(ann_.id), Standing::admin);
   EXPECT_EQ(world_.read().standing(bob_.id), Standing::member);
 }

@@ -40,6 +40,7 @@ class People(Team):
         # The only admin has forgotten, too; and the node that is asked has not heard of node 1 since it started.
         end(self.nodes, 2)
         begin(self.nodes, 2)
+        self.by("bob", "room", "create", "first")
         reset = self.by("nobody", "admin", "reset", "ann", "--data", self.folder / "n2")
         for once in [request_id()] * 2:
             self.by("ann", "reset-password", reset, "--request-id", once, password="plum kettle river")
