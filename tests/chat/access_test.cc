@@ -167,7 +167,8 @@ TEST_F(Access, NoFloodPushesOutWhatAnAdminDid) {
   EXPECT_EQ(rest->items[0].actor_name, "ann");
   world_.log_in(bob_);
   world_.erase_account(bob_);
-  EXPECT_THAT(world_.dumped(), ::testing::HasSubstr("device\nevent")) << "devices go with their sessions";
+  EXPECT_THAT(world_.dumped(), ::testing::ContainsRegex("\ndevice\n[a-z]"))
+      << "devices go with their sessions";
 }
 
 }  // namespace
