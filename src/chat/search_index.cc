@@ -16,17 +16,18 @@
 namespace parley::chat {
 namespace {
 
-constexpr const char* kIndexVersion = "1 ";  // with words_of() and the marks
+constexpr const char* kIndexVersion = "2 ";  // with words_of() and the marks
 constexpr std::size_t kRowsPerFetch = 100;
 constexpr std::size_t kBytesPerStep = 512UL * 1024;
 constexpr std::size_t kRowsPerCheck = 5'000;  // also of one page's candidates
+constexpr std::size_t kRowsOfGlance = 300;
 constexpr std::int32_t kMaxHits = 50;
 constexpr std::chrono::seconds kLongestSearch{2};
 constexpr int kStepsBetweenLooks = 100;
 
 constexpr const char* kIndexTables = R"sql(
 CREATE TABLE IF NOT EXISTS progress (whose TEXT PRIMARY KEY, messages INTEGER, events INTEGER, clears_after INTEGER);
-CREATE VIRTUAL TABLE IF NOT EXISTS said USING fts5 (words, marks, tokenize = ascii, columnsize = 0);
+CREATE VIRTUAL TABLE IF NOT EXISTS said USING fts5 (words, marks, tokenize = "ascii tokenchars '_'", columnsize = 0);
 )sql";
 
 struct Followed {
@@ -36,8 +37,9 @@ struct Followed {
   MessageId clears_after = kLastMessageId;  // rows above it may be of messages that have gone with an account
 };
 
-// Conversation, sender or party as a word, so that one query finds only what concerns the asker.
-std::string mark(char kind, auto id) { return kind + std::to_string(id.value()); }
+// Conversation, sender or party as a word, so that one query finds only what concerns the asker. No word of a
+// text has a _: so a query need not name columns, which would halve its speed.
+std::string mark(char kind, auto id) { return std::string{'_', kind} + std::to_string(id.value()); }
 
 std::optional<AccountRow> person_named(Store& store, std::string_view typed) {
   return store.accounts.find_alive(fold_name(typed.substr(typed.starts_with('@') ? 1 : 0)));
@@ -61,20 +63,33 @@ base::Result<std::string> marks_of_place(Store& store, AccountId caller, const s
   return std::unexpected(invalid_search("in:" + in + " is none of your rooms, and nobody's name."));
 }
 
-base::Result<std::string> match_of(Store& store, AccountId caller, const SearchQuery& query) {
+struct Match {
+  std::string exact;
+  // Without the asker's rooms, each of which slows every step. Enough where few match, or where the asker
+  // sees most. Empty: of no use.
+  std::string glance;
+};
+
+base::Result<Match> match_of(Store& store, AccountId caller, const SearchQuery& query) {
   std::string match;
   for (const SearchQuery::Phrase& phrase : query.phrases) {
-    match += "words:\"" + phrase.words + (phrase.is_beginning ? "\"* AND " : "\" AND ");
+    match += "\"" + phrase.words + (phrase.is_beginning ? "\"* " : "\" ");
   }
   if (!query.from.empty()) {
     const auto sender = person_named(store, query.from);
     if (!sender && fold_name(query.from) != "me") {
       return std::unexpected(invalid_search("from:" + query.from + " is no account's name."));
     }
-    match += "marks:" + mark('s', sender ? sender->id : caller) + " AND ";
+    match += mark('s', sender ? sender->id : caller);
   }
   auto place = marks_of_place(store, caller, query.in);
-  return place ? match + "marks:(" + *place + ")" : place;
+  if (!place) {
+    return std::unexpected(place.error());
+  }
+  // All words of a beginning are gathered anew for each query.
+  const bool has_beginning = std::ranges::any_of(query.phrases, &SearchQuery::Phrase::is_beginning);
+  return Match{match + (match.empty() ? "(" : " AND (") + *place + ")",
+               query.in.empty() && !has_beginning ? match : ""};
 }
 
 // The ids up to it were sent earlier, as far as the clocks did not go back.
@@ -231,12 +246,14 @@ class SearchIndex::File {
 SearchIndex::SearchIndex(std::string path) : path_(std::move(path)) {}
 SearchIndex::~SearchIndex() = default;
 
-bool SearchIndex::has_file() const { return ::access(path_.c_str(), F_OK) == 0; }
+bool SearchIndex::has_file() const { return path_.empty() || ::access(path_.c_str(), F_OK) == 0; }
 
 void SearchIndex::discard() {
   file_.reset();
-  remove_file({.path = path_});
-  remove_file({.path = path_ + "-wal"});
+  if (!path_.empty()) {
+    remove_file({.path = path_});
+    remove_file({.path = path_ + "-wal"});
+  }
 }
 
 template <class T>
@@ -277,7 +294,7 @@ base::Result<Page<Hit>> SearchIndex::find(Reader& state, AccountId caller, const
                                           const PageRequest& page) {
   return with_file<Page<Hit>>(state, [&](Store& store) -> base::Result<Page<Hit>> {
     const auto match = match_of(store, caller, query);
-    const PageScope scope = state.state_->scope("search " + mark('p', caller));
+    const PageScope scope = state.state_->scope("search p" + std::to_string(caller.value()));
     const auto last = last_of_page(scope, page.page_token);
     if (!match || !last) {
       return std::unexpected(match ? bad_page_token() : match.error());
@@ -288,17 +305,26 @@ base::Result<Page<Hit>> SearchIndex::find(Reader& state, AccountId caller, const
     below = *last == 0 ? below : std::min(below, MessageId(*last));
     const std::int32_t wanted = page.page_size <= 0 ? kMaxHits : std::min(page.page_size, kMaxHits);
     Page<Hit> hits;
-    file_->each_match(*match, above, below, [&, looked_at = 0UL](MessageId id) mutable {
-      if (std::ssize(hits.items) == wanted || ++looked_at > kRowsPerCheck) {
-        hits.next_page_token = token_after(scope, id.next().value());
-        return false;
-      }
-      if (const auto row = store.messages.find(id); row && sees(store, caller, row->place)) {
-        hits.items.push_back({to_message(store, *row, caller), neighbour(store, caller, row->place, true),
-                              neighbour(store, caller, row->place, false)});
-      }
-      return true;
-    });
+    // Moves `below` down. Whether more may match.
+    const auto look = [&](const std::string& words, std::size_t max_rows) {
+      bool has_more = false;
+      file_->each_match(words, above, below, [&](MessageId id) {
+        const auto row = store.messages.find(id);
+        const bool is_hit = row && sees(store, caller, row->place);
+        has_more = max_rows-- == 0 || (is_hit && std::ssize(hits.items) == wanted);
+        if (is_hit && !has_more) {
+          hits.items.push_back({to_message(store, *row, caller), neighbour(store, caller, row->place, true),
+                                neighbour(store, caller, row->place, false)});
+        }
+        below = id.next();
+        return !has_more;
+      });
+      return has_more;
+    };
+    // Only the exact one ends a page: a token would tell of matches in others' messages.
+    if ((match->glance.empty() || look(match->glance, kRowsOfGlance)) && look(match->exact, kRowsPerCheck)) {
+      hits.next_page_token = token_after(scope, below.value());
+    }
     return hits;
   });
 }

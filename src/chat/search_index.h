@@ -20,6 +20,7 @@ struct Hit {
 
 class SearchIndex {
  public:
+  // An empty path: in memory.
   explicit SearchIndex(std::string path);
   ~SearchIndex();
   SearchIndex(const SearchIndex&) = delete;
