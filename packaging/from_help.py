@@ -12,7 +12,7 @@ from dataclasses import dataclass
 from pathlib import Path
 
 Rows = list[tuple[str, str]]  # what is typed, and what that does
-PATHS = ("FILE", "DIR")
+PATHS = ("FILE", "DIR", "PATH")
 FILES = [("/etc/parley/parleyd.toml", "The settings of the service parleyd"), ("/etc/parley/tls", "The cluster's authority"),
          ("/var/lib/parley", "The node's data"), ("$XDG_CONFIG_HOME/parley, ~/.config/parley", "A person's profiles")]
 CHECK_CONFIG = ("check-config", "Say whether settings and certificates are good")

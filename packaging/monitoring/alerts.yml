@@ -22,6 +22,11 @@ groups:
         for: 10m
         labels: {severity: critical}
         annotations: {summary: "Nodes have different data. Run parley cluster verify."}
+      - alert: ParleyLacksFiles
+        expr: parley_lacking_chunks > 0
+        for: 10m
+        labels: {severity: warning}
+        annotations: {summary: "{{ $labels.instance }} lacks files. Free its disk, or start the nodes that have them."}
       - alert: ParleyDiskFills
         expr: parley_disk_full == 1 or parley_disk_free_bytes < 2^30
         for: 5m

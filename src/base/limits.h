@@ -46,6 +46,17 @@ inline constexpr std::size_t kMaxRoomsPerAccount = 1'000;
 inline constexpr std::size_t kMaxMembersPerChange = 200;
 inline constexpr std::size_t kMaxUnreadCounted = 1'000;  // in one room
 
+// Files
+inline constexpr std::uint64_t kChunkBytes = 262'144;
+inline constexpr std::uint64_t kMaxFileBytes = 1ULL << 30U;  // whatever an admin allows
+inline constexpr std::uint64_t kMinChargedBytes = 4'096;     // what the smallest takes of a disk
+inline constexpr std::size_t kMaxFileNameBytes = 255;        // and of its type
+inline constexpr std::size_t kMaxFilesPerMessage = 10;
+inline constexpr std::size_t kMaxFileUses = 100;  // each is looked at to tell who may read it
+inline constexpr std::int64_t kUploadLifetime_ms =
+    24LL * 3600 * 1000;  // of cluster time, from its last chunk
+inline constexpr std::int64_t kUnusedFileLifetime_ms = 10LL * 60 * 1000;  // from the end of its last use
+
 // Pages
 inline constexpr std::int32_t kDefaultPageSize = 50;
 inline constexpr std::int32_t kMaxPageSize = 500;

@@ -13,6 +13,8 @@
 namespace parley::base {
 namespace {
 
+constexpr std::size_t kLongNameBytes = 240;  // leaves no room for an ending
+
 std::string folder_around(const std::string& path) {
   const auto slash = path.rfind('/');
   return slash == std::string::npos ? "." : path.substr(0, slash + 1);
@@ -53,7 +55,8 @@ std::expected<NewFile, std::string> NewFile::begin(std::string path, mode_t mode
     return std::unexpected(path +
                            (S_ISDIR(about.st_mode) ? " is a folder; name a file in it" : " is not a file"));
   }
-  std::string draft = path + ".part-XXXXXX";
+  const bool is_long = path.size() - (path.rfind('/') + 1) > kLongNameBytes;
+  std::string draft = (is_long ? folder_around(path) + "/" : path) + ".part-XXXXXX";
   Descriptor file(::mkostemp(draft.data(), O_CLOEXEC));
   if (file.number() < 0) {
     return file_trouble("write", path);

@@ -21,6 +21,9 @@ struct Origin {
   std::string address;
   std::string network;  // whose guesses count together: an IPv4 address, or a /64 of IPv6
   std::string device;
+  // One after `teams` that all members know. The state takes it on now, since one of them may be away when it
+  // is first needed.
+  std::optional<StateFormat> format;
   bool operator==(const Origin&) const = default;
 };
 
@@ -90,6 +93,7 @@ enum class Action : std::uint8_t {
   made_member = 15,
   made_admin = 16,
   disabled = 17,
+  set_file_limits = 18,
 };
 
 struct AuditEntry {

@@ -18,7 +18,7 @@ constexpr std::size_t kMaxPasswordHashBytes = 256;
 constexpr std::size_t kMaxAddressBytes = 512;
 constexpr std::size_t kMaxKeyBytes = 4'096;  // one character may fold to 18
 constexpr std::size_t kCharBytes = 4;
-constexpr std::array<std::uint32_t, 2> kNewestCommandByFormat = {13, 27};
+constexpr std::array<std::uint32_t, 3> kNewestCommandByFormat = {13, 27, 32};
 static_assert(kNewestCommandByFormat.back() == kNewestCommand);
 
 // An id is a position, and SQLite's integers are signed.
@@ -63,6 +63,16 @@ class FormCheck {
   void check(AccountId id) { need(is_id_or_none(id), "an account that cannot be"); }
   void check(MessageId id) { need(is_id_or_none(id), "a message that cannot be"); }
   void check(RoomId id) { need(is_id_or_none(id), "a room that cannot be"); }
+  void check(FileId id) { need(is_id_or_none(id), "a file that cannot be"); }
+  void check(StateFormat format) {
+    need(format == StateFormat::files, "a format that this version does not know");
+  }
+  void check(const FileLabel& file) {
+    need(!file.name.empty() && is_text(file.name, base::kMaxFileNameBytes) &&
+             is_text(file.media_type, base::kMaxFileNameBytes),
+         "a wrong name or type of a file");
+    need(file.preview_bytes <= base::kChunkBytes, "a large preview");
+  }
   void check(const FoldedName& name) {
     need(is_text(name.shown, kCharBytes * base::kMaxShownNameChars) && is_text(name.key, kMaxKeyBytes),
          "a wrong name");
@@ -76,14 +86,21 @@ class FormCheck {
     need(standing >= Standing::member && standing <= Standing::disabled, "no standing");
   }
   void check(const Origin& from) {
-    for_each_field(
-        from, [&](const std::string& text) { need(is_text(text, Origin::kMaxBytes), "a wrong origin"); });
+    for (const std::string* text : {&from.address, &from.network, &from.device}) {
+      need(is_text(*text, Origin::kMaxBytes), "a wrong origin");
+    }
   }
   void check(IsList auto ids) {
     need(!ids.empty() && ids.size() <= base::kMaxIdsPerRequest, "a set of no ids, or too many");
     need(std::ranges::all_of(ids, [](auto id) { return is_id(id); }), "an id that is none");
     std::ranges::sort(ids);
     need(std::ranges::adjacent_find(ids) == ids.end(), "an id twice");
+  }
+  void check(const std::vector<FileId>& ids) {
+    need(ids.size() <= base::kMaxFilesPerMessage, "too many files");
+    if (!ids.empty()) {
+      check<>(ids);
+    }
   }
 
   // Commands, beyond that.
@@ -97,7 +114,8 @@ class FormCheck {
   void check(const ResetPassword& c) { need_hash(c.new_password_hash); }
   void check(const SendMessage& c) {
     need(c.room.is_none() ? is_name(c.recipient) : c.recipient.empty(), "no recipient, or two");
-    need(!c.body.empty() && is_text(c.body, base::kMaxBodyBytes), "a body of a wrong size, or no UTF-8");
+    need((!c.body.empty() || !c.files.empty()) && is_text(c.body, base::kMaxBodyBytes),
+         "a body of a wrong size, or no UTF-8");
   }
   void check(const AnnounceNode& c) {
     need(!c.node.is_none() && !c.incarnation.is_none(), "a node without id or incarnation");
@@ -129,6 +147,11 @@ class FormCheck {
          "a wrong text");
   }
   void check(const SetProfile& c) { need_line(c.about.value_or("")); }
+  void check(const SetFileLimits& c) {
+    need(c.file_bytes <= base::kMaxFileBytes &&
+             std::in_range<std::int64_t>(std::max(c.account_bytes, c.cluster_bytes).value_or(0)),
+         "a limit that cannot be");
+  }
 
   const char* flaw_ = nullptr;
 };
@@ -164,10 +187,13 @@ const Origin* origin(const Command& command) { return part_of<Origin>(command); 
 
 StateFormat format_of(const Command& command) {
   if (const auto* const send = std::get_if<SendMessage>(&command)) {
-    return send->is_plain() ? StateFormat::first : StateFormat::teams;
+    return send->format();
   }
-  const bool is_old = command.index() < newest_command_of(StateFormat::first) && origin(command) == nullptr;
-  return is_old ? StateFormat::first : StateFormat::teams;
+  const auto own = static_cast<StateFormat>(
+      1 + std::ranges::count_if(kNewestCommandByFormat,
+                                [&command](std::uint32_t newest) { return newest <= command.index(); }));
+  const Origin* const from = origin(command);
+  return from == nullptr ? own : std::max(own, from->format.value_or(StateFormat::teams));
 }
 
 std::uint32_t newest_command_of(StateFormat format) {

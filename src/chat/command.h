@@ -13,6 +13,7 @@
 #include "base/ids.h"
 #include "base/uuid7.h"
 #include "chat/access.h"
+#include "chat/files.h"
 #include "chat/rooms.h"
 #include "chat/types.h"
 
@@ -81,10 +82,16 @@ struct SendMessage {
   std::string body;
   RoomId room;  // instead of a recipient
   MessageId reply_to;
+  std::vector<FileId> files;  // with them the body may be empty
   bool operator==(const SendMessage&) const = default;
 
-  // The first format knows it.
-  [[nodiscard]] bool is_plain() const { return room.is_none() && reply_to.is_none(); }
+  // The oldest that knows it.
+  [[nodiscard]] StateFormat format() const {
+    if (!files.empty()) {
+      return StateFormat::files;
+    }
+    return room.is_none() && reply_to.is_none() ? StateFormat::first : StateFormat::teams;
+  }
 };
 struct MarkRead {
   RequestKey request;
@@ -249,12 +256,53 @@ struct SetProfile {
   bool operator==(const SetProfile&) const = default;
 };
 
+struct CreateFile {
+  RequestKey request;
+  Authority authority;
+  FileLabel label;
+  bool operator==(const CreateFile&) const = default;
+};
+// Once before its bytes go to any disk, and once when a majority has them (rule 20). Twice is as good as
+// once.
+struct NoteChunk {
+  Authority authority;
+  FileId file;
+  ChunkNumber number;
+  std::uint32_t size_bytes = 0;
+  base::BlobHash hash;
+  bool is_stored = false;
+  bool operator==(const NoteChunk&) const = default;
+};
+struct DeleteFile {
+  RequestKey request;
+  Authority authority;
+  FileId file;
+  bool operator==(const DeleteFile&) const = default;
+};
+struct SetPicture {
+  RequestKey request;
+  Authority authority;
+  RoomId room;  // none: one's own
+  FileId file;  // none: no picture
+  bool operator==(const SetPicture&) const = default;
+};
+struct SetFileLimits {
+  RequestKey request;
+  std::optional<Authority> authority;
+  Origin origin;
+  std::optional<std::uint64_t> file_bytes;
+  std::optional<std::uint64_t> account_bytes;
+  std::optional<std::uint64_t> cluster_bytes;
+  bool operator==(const SetFileLimits&) const = default;
+};
+
 // In the order of their numbers, from 1.
 using Command =
     std::variant<CreateAccount, LogIn, LogOut, ChangePassword, DeleteAccount, SendMessage, MarkRead,
                  DeleteMessages, Sweep, Tick, AnnounceNode, RenewSession, CompareStates, WrongPassword,
                  ResetPassword, EndSessions, SetRegistration, MakeLink, RevokeLink, SetStanding, CreateRoom,
-                 UpdateRoom, JoinOrLeave, ChangeMembers, SetSeat, ChangeMessage, SetProfile>;
+                 UpdateRoom, JoinOrLeave, ChangeMembers, SetSeat, ChangeMessage, SetProfile, CreateFile,
+                 NoteChunk, DeleteFile, SetPicture, SetFileLimits>;
 
 // The number (parley.internal.v1.Command) of the newest command. A node that meets one that it does not know
 // stops applying: so each says in its Hello what it knows, and a command is proposed only once all members

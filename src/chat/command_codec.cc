@@ -67,6 +67,9 @@ void put_send(pb::SendMessage& out, const SendMessage& send) {
   out.set_body(send.body);
   out.set_room(send.room.value());
   out.set_reply_to(send.reply_to.value());
+  for (const FileId file : send.files) {
+    out.add_files(file.value());
+  }
 }
 
 // Takes the parts of a decoded message; the first one that is wrong is remembered.
@@ -137,6 +140,9 @@ class Decoder {
     send.body = from.body();
     send.room = RoomId(from.room());
     send.reply_to = MessageId(from.reply_to());
+    for (const std::uint64_t file : from.files()) {
+      send.files.emplace_back(file);
+    }
   }
   void take_bytes(const std::string& from, IsBytes auto& to) {
     if (from.size() != to.bytes.size()) {

@@ -17,7 +17,7 @@ concept Is = std::same_as<std::remove_cvref_t<T>, Wanted>;
 
 auto fields(Is<RequestKey> auto& c) { return std::tie(c.id, c.content_digest); }
 auto fields(Is<Authority> auto& c) { return std::tie(c.account, c.session); }
-auto fields(Is<Origin> auto& c) { return std::tie(c.address, c.network, c.device); }
+auto fields(Is<Origin> auto& c) { return std::tie(c.address, c.network, c.device, c.format); }
 auto fields(Is<Whom> auto& c) { return std::tie(c.name, c.id); }
 auto fields(Is<CreateAccount> auto& c) {
   return std::tie(c.request, c.name, c.password_hash, c.session, c.origin, c.invitation);
@@ -29,7 +29,7 @@ auto fields(Is<ChangePassword> auto& c) {
 }
 auto fields(Is<DeleteAccount> auto& c) { return std::tie(c.request, c.authority, c.checked, c.origin); }
 auto fields(Is<SendMessage> auto& c) {
-  return std::tie(c.request, c.authority, c.recipient, c.recipient_id, c.body, c.room, c.reply_to);
+  return std::tie(c.request, c.authority, c.recipient, c.recipient_id, c.body, c.room, c.reply_to, c.files);
 }
 auto fields(Is<MarkRead> auto& c) { return std::tie(c.request, c.authority, c.message_ids); }
 auto fields(Is<DeleteMessages> auto& c) { return std::tie(c.request, c.authority, c.message_ids); }
@@ -71,6 +71,18 @@ auto fields(Is<ChangeMessage> auto& c) {
   return std::tie(c.request, c.authority, c.message, c.change, c.text);
 }
 auto fields(Is<SetProfile> auto& c) { return std::tie(c.request, c.authority, c.display_name, c.about); }
+auto fields(Is<FileLabel> auto& c) {
+  return std::tie(c.name, c.media_type, c.size_bytes, c.width, c.height, c.preview_bytes);
+}
+auto fields(Is<CreateFile> auto& c) { return std::tie(c.request, c.authority, c.label); }
+auto fields(Is<NoteChunk> auto& c) {
+  return std::tie(c.authority, c.file, c.number, c.size_bytes, c.hash, c.is_stored);
+}
+auto fields(Is<DeleteFile> auto& c) { return std::tie(c.request, c.authority, c.file); }
+auto fields(Is<SetPicture> auto& c) { return std::tie(c.request, c.authority, c.room, c.file); }
+auto fields(Is<SetFileLimits> auto& c) {
+  return std::tie(c.request, c.authority, c.origin, c.file_bytes, c.account_bytes, c.cluster_bytes);
+}
 
 // The kinds of fields, beside texts and numbers.
 template <class T>

@@ -52,6 +52,7 @@ struct RoomChanged {
   MemberChange change{};
   std::string actor_name;
   std::vector<AccountId> accounts;
+  FileId picture;
   bool operator==(const RoomChanged&) const = default;
 };
 struct SeatChanged {

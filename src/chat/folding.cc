@@ -54,6 +54,11 @@ bool is_accent(Char c) {
   return is_within(c, {{0x300, 0x36f}, {0x591, 0x5bd}, {0x5c1, 0x5c2}, {0x640, 0x640}, {0x64b, 0x65f}});
 }
 
+// It breaks the line, or reorders its neighbours.
+bool is_control(Char c) {
+  return is_within(c, {{0, 0x1f}, {0x7f, 0x9f}, {0x2028, 0x202e}, {0x2066, 0x2069}});
+}
+
 bool is_pictograph(Char c) {
   return utf8proc_category(c) == UTF8PROC_CATEGORY_SO || is_within(c, {{0x1f000, 0x1faff}});
 }
@@ -111,9 +116,7 @@ base::Result<std::string> check_line(std::string_view text, std::string_view fie
   if (chars.size() > max_chars) {
     return invalid_text(field, "at most " + std::to_string(max_chars) + " characters");
   }
-  if (std::ranges::any_of(chars, [](Char c) {
-        return is_within(c, {{0, 0x1f}, {0x7f, 0x9f}, {0x2028, 0x202e}, {0x2066, 0x2069}});
-      })) {
+  if (std::ranges::any_of(chars, is_control)) {
     return invalid_text(field, "one line, without control characters");
   }
   return std::string(text);
@@ -139,6 +142,18 @@ base::Result<FoldedName> check_display_name(std::string_view text) {
     return std::unexpected(shown.error());
   }
   return key_of(*shown).empty() ? FoldedName() : FoldedName{*shown, letters_of(*shown)};
+}
+
+base::Result<std::string> check_file_name(std::string_view text) {
+  text = without_front(text.substr(text.find_last_of("/\\") + 1), base::kByteOrderMark);
+  if (text.find_first_not_of('.') == std::string_view::npos || text.size() > base::kMaxFileNameBytes) {
+    return invalid_text("name", "a file's, of 1 to 255 bytes");
+  }
+  std::string name;
+  for (const Char c : chars_of(text)) {
+    append_char(name, is_control(c) ? '_' : c);
+  }
+  return name;
 }
 
 base::Result<std::string> check_emoji(std::string_view text) {

@@ -18,6 +18,8 @@ namespace parley::chat {
 [[nodiscard]] base::Result<FoldedName> check_room_name(std::string_view text);
 // May be empty. Its key is letters_of().
 [[nodiscard]] base::Result<FoldedName> check_display_name(std::string_view text);
+// Without the folders in front, and with _ for what would break or reorder a line.
+[[nodiscard]] base::Result<std::string> check_file_name(std::string_view text);
 // One emoji, in the same form from every keyboard.
 [[nodiscard]] base::Result<std::string> check_emoji(std::string_view text);
 

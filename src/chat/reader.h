@@ -124,6 +124,17 @@ class Reader {
   [[nodiscard]] base::Result<std::vector<Profile>> profiles(const std::vector<AccountId>& accounts);
   [[nodiscard]] base::Result<Page<Profile>> people(std::string_view typed, const PageRequest& page);
 
+  [[nodiscard]] base::Result<FileView> file(AccountId caller, FileId id);
+  // Of a complete file. Nothing: it has no such chunk.
+  [[nodiscard]] base::Result<std::optional<base::BlobHash>> chunk(AccountId caller, FileId id,
+                                                                  ChunkNumber number);
+  // Newest first; of the query count peer, conversation and page.
+  [[nodiscard]] base::Result<Page<Message>> messages_with_files(AccountId caller, const MessageQuery& query);
+  [[nodiscard]] base::Result<Page<File>> uploads(AccountId caller, const PageRequest& page);
+  [[nodiscard]] base::Result<FileSpace> file_space(AccountId caller);
+  // As many shelves as make some thousands.
+  [[nodiscard]] base::Result<base::NamedBlobs> blobs(unsigned first_shelf);
+
   // Whether the caller may see these is for the service to say.
   [[nodiscard]] base::Result<Registration> registration();
   [[nodiscard]] base::Result<Standing> standing(AccountId account);

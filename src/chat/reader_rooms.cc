@@ -6,6 +6,7 @@ namespace {
 
 RoomView view_of(Store& store, const Room& room, AccountId viewer) {
   RoomView view{room.id, room, store.rooms.seat(room.id, viewer)};
+  view.picture = store.files.picture_of(holder(room.id));
   if (!view.seat) {
     return view;
   }
@@ -19,10 +20,6 @@ RoomView view_of(Store& store, const Room& room, AccountId viewer) {
     view.mention_count = store.rooms.count_mentions(*view.seat);
   }
   return view;
-}
-
-bool is_unknown_to(Store& store, RoomId room, AccountId account) {
-  return seat_in(store, room, account) == std::unexpected(Verdict::no_such_room);
 }
 
 }  // namespace

@@ -49,14 +49,17 @@ struct CanonicalForm {
   void add(const ChangePassword&) {}
   void add(const DeleteAccount&) {}
   void add(const ResetPassword& c) { add(c.link); }
-  // A plain one has the digest that nodes of the first format give it.
+  // It has the digest that the oldest nodes which know it give it.
   void add(const SendMessage& c) {
     add(c.recipient);
     add(c.recipient_id);
     add(c.body);
-    if (!c.is_plain()) {
+    if (c.format() >= StateFormat::teams) {
       add(c.room);
       add(c.reply_to);
+    }
+    if (c.format() >= StateFormat::files) {
+      add(c.files);
     }
   }
 };

@@ -52,8 +52,17 @@ enum class Verdict : std::uint8_t {
   too_many_edits = 31,
   too_many_reactions = 32,
   too_many_pins = 33,
+  no_such_file = 34,
+  file_too_large = 35,
+  account_full = 36,
+  cluster_full = 37,
+  file_incomplete = 38,
+  no_such_chunk = 39,
+  chunk_differs = 40,
+  too_many_uses = 41,
+  no_picture = 42,
 };
-inline constexpr Verdict kNewestVerdict = Verdict::too_many_pins;
+inline constexpr Verdict kNewestVerdict = Verdict::no_picture;
 
 struct CommandResult {
   Verdict verdict = Verdict::done;

@@ -50,6 +50,7 @@ struct RoomView {
   std::uint32_t unread_count = 0;
   std::uint32_t mention_count = 0;
   Quote last_message;
+  FileId picture;  // the same for all
 };
 
 struct Profile {
@@ -58,6 +59,7 @@ struct Profile {
   std::string display_name;
   std::string about;
   bool is_alive = false;
+  FileId picture;
   bool operator==(const Profile&) const = default;
 };
 

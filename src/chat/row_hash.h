@@ -42,6 +42,10 @@ enum class CountedTable : std::uint8_t {
   reaction = 21,
   profile = 22,
   home = 23,
+  file = 24,
+  chunk = 25,
+  file_use = 26,
+  space = 27,
 };
 
 class RowHash {

@@ -16,7 +16,7 @@ struct WalkedTable {
 };
 
 // By number; `state` is one row, which is in memory.
-constexpr std::array<WalkedTable, 24> kWalkedTables = {{
+constexpr std::array<WalkedTable, 28> kWalkedTables = {{
     {"state", 0, ""},
     {"account", 1, "SELECT * FROM account WHERE id > ? ORDER BY id LIMIT ?"},
     {"session", 1, "SELECT * FROM session WHERE position > ? ORDER BY position LIMIT ?"},
@@ -47,6 +47,10 @@ constexpr std::array<WalkedTable, 24> kWalkedTables = {{
      "SELECT * FROM reaction WHERE (message, position) > (?, ?) ORDER BY message, position LIMIT ?"},
     {"profile", 1, "SELECT * FROM profile WHERE account > ? ORDER BY account LIMIT ?"},
     {"home", 2, "SELECT * FROM home WHERE (account, position) > (?, ?) ORDER BY account, position LIMIT ?"},
+    {"file", 1, "SELECT * FROM file WHERE id > ? ORDER BY id LIMIT ?"},
+    {"chunk", 2, "SELECT * FROM chunk WHERE (file, number) > (?, ?) ORDER BY file, number LIMIT ?"},
+    {"file_use", 2, "SELECT * FROM file_use WHERE (holder, place) > (?, ?) ORDER BY holder, place LIMIT ?"},
+    {"space", 1, "SELECT * FROM space WHERE account > ? ORDER BY account LIMIT ?"},
 }};
 constexpr auto kFirstTable = CountedTable::account;
 constexpr auto kLastOfFirstFormat = CountedTable::node;

@@ -236,8 +236,48 @@ CREATE TABLE profile (
 ) STRICT;
 )sql";
 
+constexpr const char* kFileTables = R"sql(
+CREATE TABLE file (
+  id INTEGER PRIMARY KEY,
+  name TEXT NOT NULL,
+  media_type TEXT NOT NULL,
+  size_bytes INTEGER NOT NULL,
+  width INTEGER NOT NULL,
+  height INTEGER NOT NULL,
+  preview_bytes INTEGER NOT NULL,
+  owner INTEGER NOT NULL,
+  unstored_bytes INTEGER NOT NULL,
+  uses INTEGER NOT NULL,
+  expires_ms INTEGER NOT NULL
+) STRICT;
+CREATE INDEX file_by_owner ON file (owner);
+CREATE INDEX file_by_expiry ON file (expires_ms) WHERE uses = 0;
+
+CREATE TABLE chunk (
+  file INTEGER NOT NULL,
+  number INTEGER NOT NULL,
+  hash BLOB NOT NULL,
+  size_bytes INTEGER NOT NULL,
+  stored INTEGER NOT NULL,
+  PRIMARY KEY (file, number)
+) STRICT, WITHOUT ROWID;
+CREATE INDEX chunk_by_hash ON chunk (hash, size_bytes, stored);
+
+CREATE TABLE file_use (
+  holder INTEGER NOT NULL,
+  place INTEGER NOT NULL,
+  file INTEGER NOT NULL,
+  conversation INTEGER NOT NULL,
+  PRIMARY KEY (holder, place)
+) STRICT, WITHOUT ROWID;
+CREATE INDEX file_use_by_file ON file_use (file);
+CREATE INDEX file_use_by_conversation ON file_use (conversation) WHERE place = 0;
+
+CREATE TABLE space (account INTEGER PRIMARY KEY, used_bytes INTEGER NOT NULL) STRICT;
+)sql";
+
 // What each format adds to the one before.
-constexpr std::array<const char*, kStateFormat> kFormatSteps = {kTables, kTeamTables};
+constexpr std::array<const char*, kStateFormat> kFormatSteps = {kTables, kTeamTables, kFileTables};
 
 int pragma_of(SQLite::Database& db, const char* pragma) { return db.execAndGet(pragma).getInt(); }
 

@@ -175,6 +175,9 @@ std::unique_ptr<SQLite::Database> open_new_for_copy(const StateOptions& options)
 }
 
 std::unique_ptr<SQLite::Database> open_for_one(const std::string& path) {
+  if (path.empty()) {
+    return std::make_unique<SQLite::Database>(":memory:", kOneThread | SQLite::OPEN_READWRITE);
+  }
   make_private(path);
   auto db = std::make_unique<SQLite::Database>(path, kOneThread | SQLite::OPEN_READWRITE);
   db->exec("PRAGMA locking_mode = EXCLUSIVE");

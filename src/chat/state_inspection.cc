@@ -4,6 +4,7 @@
 
 #include <utility>
 
+#include "chat/file_table.h"
 #include "chat/row_walk.h"
 #include "chat/schema.h"
 #include "chat/sqlite.h"
@@ -48,6 +49,27 @@ StateResult<StateOrigin> inspect_state(const StateOptions& options, const std::s
       }
     }
     return StateOrigin{.cluster_id = row.cluster_id, .applied = row.applied, .hash = hash};
+  } catch (const SQLite::Exception& thrown) {
+    return std::unexpected(describe(thrown).error);
+  } catch (const StateFailure& thrown) {
+    return std::unexpected(thrown.error);
+  }
+}
+
+StateResult<void> visit_blobs(const StateOptions& options,
+                              const std::function<bool(const base::NamedBlob&)>& visit) {
+  try {
+    const auto db = open_unchanging(options);
+    const StateFormat format = StateRowTable(*db).load_format();
+    FileTable files(*db, format);
+    for (unsigned shelf = 0; shelf < base::kShelves; ++shelf) {
+      for (const base::NamedBlob& blob : files.blobs_on(shelf)) {
+        if (blob.is_stored && !visit(blob)) {
+          return {};
+        }
+      }
+    }
+    return {};
   } catch (const SQLite::Exception& thrown) {
     return std::unexpected(describe(thrown).error);
   } catch (const StateFailure& thrown) {

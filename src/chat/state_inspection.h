@@ -3,8 +3,10 @@
 // nobody. Any thread but those that must not wait.
 #pragma once
 
+#include <functional>
 #include <stop_token>
 
+#include "base/blob_hash.h"
 #include "base/ids.h"
 #include "chat/state_machine.h"
 
@@ -21,5 +23,9 @@ struct StateOrigin {
 // state machine wrote it. Or `stop` was asked for meanwhile.
 [[nodiscard]] StateResult<StateOrigin> inspect_state(const StateOptions& options,
                                                      const std::stop_token& stop = {});
+
+// Each blob that it names as stored, until `visit` says false.
+[[nodiscard]] StateResult<void> visit_blobs(const StateOptions& options,
+                                            const std::function<bool(const base::NamedBlob&)>& visit);
 
 }  // namespace parley::chat

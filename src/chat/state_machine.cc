@@ -466,6 +466,10 @@ bool StateMachine::has_sweep_work() const {
   return answer.value_or(false);
 }
 
+bool StateMachine::take_news_of_blobs() {
+  return state_->looked_up([&] { return state_->store.files.take_news(); }).value_or(false);
+}
+
 std::optional<std::int64_t> StateMachine::next_expiry_cluster_time_ms() const {
   const auto answer = state_->looked_up([&] { return next_expiry_ms(state_->store); });
   return answer.value_or(std::nullopt);

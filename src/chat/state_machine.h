@@ -147,6 +147,8 @@ class StateMachine {
   // The leader's node proposes Sweep while there is something to clear up, and Tick when cluster time reaches
   // the next expiry. Nothing: nothing will expire.
   [[nodiscard]] bool has_sweep_work() const;
+  // Whether it may name other blobs than when it was last asked. Never where there has been no file.
+  [[nodiscard]] bool take_news_of_blobs();
   [[nodiscard]] std::optional<std::int64_t> next_expiry_cluster_time_ms() const;
   // Of the last stamp applied: a new leader's cluster time goes on from the last one in its log.
   [[nodiscard]] Stamp last_stamp() const;

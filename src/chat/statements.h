@@ -60,17 +60,22 @@ class Statements {
   }
 
  private:
+  // The column after its last.
   template <class T>
-  static void read(const Run& run, int column, T& into) {
+  static int read(const Run& run, int column, T& into) {
     if constexpr (std::is_same_v<T, std::string>) {
       into = run.text(column);
     } else if constexpr (std::is_scalar_v<T>) {
       into = static_cast<T>(run.integer(column));
     } else if constexpr (requires { typename T::rep; }) {
       into = run.id<T>(column);
+    } else if constexpr (requires { into.bytes.data(); }) {
+      into.bytes = run.array<decltype(into.bytes)>(column);
     } else {
-      boost::pfr::for_each_field(into, [&](auto& member) { read(run, column++, member); });
+      boost::pfr::for_each_field(into, [&](auto& member) { column = read(run, column, member); });
+      return column;
     }
+    return column + 1;
   }
   Prepared& prepared(Sql sql) { return prepared_.try_emplace(sql.text, db_, sql.text).first->second; }
 

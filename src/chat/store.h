@@ -8,6 +8,7 @@
 #include "chat/access_tables.h"
 #include "chat/account_table.h"
 #include "chat/event_table.h"
+#include "chat/file_table.h"
 #include "chat/format_limits.h"
 #include "chat/message_table.h"
 #include "chat/node_table.h"
@@ -35,7 +36,8 @@ struct Store {
         guesses(db, format),
         rooms(db, format, cache_limit),
         details(db, format),
-        profiles(db, format) {}
+        profiles(db, format),
+        files(db, format) {}
 
   // After a rollback, and when a reader's snapshot changes: what was derived is rebuilt from the database.
   void reload() {
@@ -48,6 +50,7 @@ struct Store {
     guesses.forget_cached();
     rooms.forget_cached();
     details.forget_cached();
+    files.forget_cached();
     row = state_rows.load();
     format = state_rows.load_format();
   }
@@ -87,6 +90,7 @@ struct Store {
   RoomTable rooms;
   DetailTable details;
   ProfileTable profiles;
+  FileTable files;
   StateRow row;
 };
 

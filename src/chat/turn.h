@@ -93,6 +93,7 @@ class Turn {
   [[nodiscard]] std::vector<AccountId> mentioned_by(const SendMessage& command, const Listeners& members);
   // How many rows.
   std::size_t erase_message(MessageId id);
+  std::size_t erase_details(MessageId id);
 
   // turn_changes.cc
   using Changed = std::expected<bool, Verdict>;  // false: it was so already
@@ -111,6 +112,18 @@ class Turn {
   [[nodiscard]] Verdict add_members(const Room& room, std::vector<AccountId>& accounts);
   [[nodiscard]] Verdict set_owners(RoomId room, std::vector<AccountId>& accounts, bool are_owners);
   void remove_member(RoomId room, AccountId account);
+
+  // turn_files.cc
+  [[nodiscard]] CommandResult apply(const CreateFile& command);
+  [[nodiscard]] CommandResult apply(const NoteChunk& command);
+  [[nodiscard]] CommandResult apply(const DeleteFile& command);
+  [[nodiscard]] CommandResult apply(const SetPicture& command);
+  [[nodiscard]] CommandResult apply(const SetFileLimits& command);
+  [[nodiscard]] std::expected<FileRow, Verdict> own_file(FileId id, AccountId account);
+  // Whole, and not used too often.
+  [[nodiscard]] std::expected<FileRow, Verdict> usable_file(FileId id, AccountId account);
+  // Gives its files to the message of this position. Their names.
+  [[nodiscard]] std::string attach(const SendMessage& command, ConversationId conversation);
 
   // turn_sweep.cc
   [[nodiscard]] CommandResult apply(const Sweep& command);

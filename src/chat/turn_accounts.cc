@@ -133,6 +133,7 @@ CommandResult Turn::apply(const DeleteAccount& command) {
   store_.accounts.mark_gone(account->id);
   store_.guesses.erase_homes(account->id);
   store_.profiles.erase(account->id);
+  store_.files.release(holder(account->id), now_ms());
   set_standing(account->id, Standing::member);
   end_all_sessions(account->id, {});
   audit(Action::deleted_account, account->id, account->id);

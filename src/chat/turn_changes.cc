@@ -55,7 +55,7 @@ Turn::Changed Turn::rewrite(const ChangeMessage& command, const MessageRow& mess
     return std::unexpected(Verdict::too_late);
   }
   if (retracts) {
-    store_.details.erase(command.message);
+    erase_details(command.message);
     store_.messages.set_body(command.message, kRetractedBody);
     details = {.message = command.message, .is_retracted = true, .mentioned = details.mentioned};
     return true;

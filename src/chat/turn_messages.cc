@@ -7,8 +7,24 @@
 #include "chat/turn.h"
 
 namespace parley::chat {
+namespace {
+
+// Leaves what a retry can tell, too.
+void make_answer(Message& message, const SendMessage& command) {
+  message.details = {};
+  if (command.body.empty()) {
+    message.body.clear();
+  }
+}
+
+}  // namespace
 
 CommandResult Turn::apply(const SendMessage& command) {
+  for (const FileId id : command.files) {
+    if (const auto file = usable_file(id, command.authority.account); !file) {
+      return refuse(file.error());
+    }
+  }
   if (!command.room.is_none()) {
     return send_to_room(command);
   }
@@ -29,7 +45,7 @@ CommandResult Turn::apply(const SendMessage& command) {
   result.message = append(command, *conversation, lane, {});
   emit(pair.is_self() ? std::vector{sender} : std::vector{sender, recipient->id}, sender, &command.request,
        MessageSent{result.message});
-  result.message.details = {};  // a retry could not know them
+  make_answer(result.message, command);
   return result;
 }
 
@@ -46,7 +62,7 @@ CommandResult Turn::send_to_room(const SendMessage& command) {
   CommandResult result = done(sender);
   result.message = append(command, room->id, kLaneOfRoom, mentioned_by(command, members));
   emit({}, sender, &command.request, MessageSent{result.message}, std::move(members));
-  result.message.details = {};
+  make_answer(result.message, command);
   result.message.recipient_name.clear();
   return result;
 }
@@ -77,12 +93,17 @@ Message Turn::append(const SendMessage& command, ConversationId conversation, La
                  wall_unix_ms(),
                  command.request.id,
                  command.body};
+  if (!command.files.empty()) {
+    // Search, quotes and clients that know no files go by the body.
+    const std::string names = attach(command, conversation);
+    row.body += row.body.empty() ? names : "";
+  }
   Message message = to_plain_message(store_, row, sender);
   // An answer is not lost because what it answers has gone meanwhile.
   const auto answered = command.reply_to.is_none() ? std::nullopt : store_.messages.place(command.reply_to);
   const bool is_reply = answered && answered->conversation == conversation && sees(store_, sender, *answered);
   store_.messages.insert(std::move(row));
-  if (is_reply || !mentioned.empty()) {
+  if (is_reply || !mentioned.empty() || !command.files.empty()) {
     DetailRow details{.message = message.id, .reply_to = is_reply ? command.reply_to : MessageId()};
     append_ids(details.mentioned, mentioned);
     store_.details.put(details);
@@ -97,6 +118,10 @@ Message Turn::append(const SendMessage& command, ConversationId conversation, La
 std::size_t Turn::erase_message(MessageId id) {
   store_.messages.erase(id);
   return 1 + store_.details.abandon(id);
+}
+
+std::size_t Turn::erase_details(MessageId id) {
+  return store_.details.erase(id) + store_.files.release(holder(id), now_ms());
 }
 
 CommandResult Turn::apply(const MarkRead& command) {

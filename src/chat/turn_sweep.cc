@@ -19,11 +19,12 @@ bool is_due(const StateRow& row, const FormatLimits& limits, const ResultTable::
 
 std::size_t spend(std::size_t budget, std::size_t cost) { return budget - std::min(budget, cost); }
 
-// Of sessions, guesses and links.
+// Of sessions, guesses, links and files.
 std::optional<std::int64_t> first_expiry_ms(Store& store) {
-  return std::ranges::min(
-      {store.sessions.first_expiry_ms(), store.guesses.first_expiry_ms(), store.access.first_expiry_ms()}, {},
-      [](const std::optional<std::int64_t>& at_ms) { return at_ms.value_or(INT64_MAX); });
+  return std::ranges::min({store.sessions.first_expiry_ms(), store.guesses.first_expiry_ms(),
+                           store.access.first_expiry_ms(), store.files.first_expiry_ms()},
+                          {},
+                          [](const std::optional<std::int64_t>& at_ms) { return at_ms.value_or(INT64_MAX); });
 }
 
 }  // namespace
@@ -35,8 +36,9 @@ CommandResult Turn::apply(const Sweep&) {
   budget -= store_.guesses.erase_expired(now_ms(), budget);
   budget -= store_.access.erase_expired(now_ms(), budget);
   while (budget > 0 && !store_.details.first_abandoned().is_none()) {
-    budget = spend(budget, store_.details.erase(store_.details.first_abandoned()));
+    budget = spend(budget, erase_details(store_.details.first_abandoned()));
   }
+  budget -= store_.files.erase_expired(now_ms(), budget);
   sweep_deletions(budget);
   sweep_results(budget);
   return done({});

@@ -25,11 +25,13 @@ using ConversationId = base::StrongId<struct ConversationIdTag>;
 using RoomId = ConversationId;
 // The position of the entry that sent it.
 using MessageId = base::StrongId<struct MessageIdTag>;
+// The position of the entry that began its upload.
+using FileId = base::StrongId<struct FileIdTag>;
 // Counts the passwords an account has had: 1 at creation.
 using PasswordVersion = base::StrongId<struct PasswordVersionTag>;
 
 // Which tables a state has, named by what came with them.
-enum class StateFormat : std::uint8_t { first = 1, teams = 2 };
+enum class StateFormat : std::uint8_t { first = 1, teams = 2, files = 3 };
 
 // What is kept of a token (SHA-256 or BLAKE2b-256 of its 32 random bytes). The token itself is never stored.
 struct SessionHash {
@@ -70,6 +72,24 @@ struct Reaction {
   bool operator==(const Reaction&) const = default;
 };
 
+// What its sender says of a file.
+struct FileLabel {
+  std::string name;  // empty: it is gone
+  std::string media_type;
+  std::uint64_t size_bytes = 0;
+  std::uint32_t width = 0;
+  std::uint32_t height = 0;
+  std::uint32_t preview_bytes = 0;
+  bool operator==(const FileLabel&) const = default;
+};
+struct File {
+  FileId id;
+  FileLabel label;
+  bool operator==(const File&) const = default;
+
+  [[nodiscard]] bool is_gone() const { return label.name.empty(); }
+};
+
 // What most messages do not have.
 struct MessageDetails {
   Position version;  // of its last change
@@ -79,6 +99,7 @@ struct MessageDetails {
   bool is_pinned = false;
   std::vector<Reaction> reactions;
   std::vector<AccountId> mentioned;  // none among them: everybody
+  std::vector<File> files;
   bool operator==(const MessageDetails&) const = default;
 };
 
@@ -111,7 +132,8 @@ struct Message {
   [[nodiscard]] std::size_t size_bytes() const {
     constexpr std::size_t kFixedBytes = 256;
     constexpr std::size_t kDetailBytes = 1'024;
-    return kFixedBytes + body.size() + (details ? kDetailBytes * (1 + details->reactions.size()) : 0);
+    return kFixedBytes + body.size() +
+           (details ? kDetailBytes * (1 + details->reactions.size() + details->files.size()) : 0);
   }
 };
 

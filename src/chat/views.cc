@@ -64,7 +64,8 @@ class Expansion {
   void operator()(const EventRecord::OfRoom& changed) {
     if (only_.is_none() || store_.rooms.seat(changed.room, only_)) {
       add({},
-          RoomChanged{*existing_room(store_, changed.room), changed.change, author_name_, changed.accounts},
+          RoomChanged{*existing_room(store_, changed.room), changed.change, author_name_, changed.accounts,
+                      store_.files.picture_of(holder(changed.room))},
           store_.rooms.listeners(changed.room));
     }
     if (changed.change == MemberChange::remove) {
@@ -124,6 +125,10 @@ std::expected<Seat, Verdict> seat_in(Store& store, RoomId room, AccountId accoun
   return std::unexpected(found && !found->by_invitation ? Verdict::not_in_room : Verdict::no_such_room);
 }
 
+bool is_unknown_to(Store& store, RoomId room, AccountId account) {
+  return seat_in(store, room, account) == std::unexpected(Verdict::no_such_room);
+}
+
 bool owns(Store& store, const Seat& seat) {
   return seat.is_owner || store.access.standing(seat.account) == Standing::admin;
 }
@@ -164,7 +169,8 @@ SharedDetails to_details(Store& store, const DetailRow& row, AccountId viewer) {
                          row.is_retracted,
                          !row.pinned_in.is_none(),
                          {},
-                         mentioned.take_ids<AccountId>()};
+                         mentioned.take_ids<AccountId>(),
+                         store.files.used_by(holder(row.message))};
   if (!viewer.is_none() && !details.reply_to.sender.is_none() &&
       !sees(store, viewer, *store.messages.place(row.reply_to))) {
     details.reply_to = {.id = row.reply_to};
@@ -195,8 +201,12 @@ Quote quote_of(Store& store, MessageId id) {
 
 Profile profile_of(Store& store, AccountId account) {
   ProfileRow row = store.profiles.find(account);
-  return {account, store.name_of(account), std::move(row.display_name), std::move(row.about),
-          store.is_alive(account)};
+  return {account,
+          store.name_of(account),
+          std::move(row.display_name),
+          std::move(row.about),
+          store.is_alive(account),
+          store.files.picture_of(holder(account))};
 }
 
 bool address(Event& event, Store& store, const MessagePlace& place) {

@@ -14,6 +14,7 @@ namespace parley::chat {
 [[nodiscard]] std::vector<Lane> lanes_of(Store& store, AccountId account, const Pair& pair);
 // Its seat, or why it has none: a room by invitation does not exist for others.
 [[nodiscard]] std::expected<Seat, Verdict> seat_in(Store& store, RoomId room, AccountId account);
+[[nodiscard]] bool is_unknown_to(Store& store, RoomId room, AccountId account);
 // An admin counts as an owner.
 [[nodiscard]] bool owns(Store& store, const Seat& seat);
 

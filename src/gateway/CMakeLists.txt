@@ -26,7 +26,7 @@ parley_library(parley_gateway
     dialect.cc doorway.cc early_resets.cc event_encoder.cc exchange.cc frame_wire.cc gateway.cc grpc.cc grpc_wire.cc health.cc http.cc
     http1_connection.cc http2_connection.cc http2_stream.cc listen.cc loop.cc metrics.cc origins.cc page.cc
     peer_link.cc peer_links.cc peer_port.cc peer_transport.cc reflection.cc refusals.cc request_reader.cc router.cc
-    socket.cc stream_feed.cc core_on_loop.cc tls_gate.cc client_address.cc
+    socket.cc stream_feed.cc core_on_loop.cc tls_gate.cc client_address.cc downloads.cc file_headers.cc
     ${CMAKE_CURRENT_BINARY_DIR}/page/embedded_page.cc
   DEPENDS parley_service parley_node parley_tls parley_proto Boost::headers PkgConfig::nghttp2 prometheus-cpp::core PkgConfig::sodium
     spdlog::spdlog fmt::fmt)

@@ -23,6 +23,7 @@ using SharedBytes = std::shared_ptr<const std::string>;
 struct StreamEnd {
   SharedBytes chunk;  // the last; none: the trailers say it all
   Fields trailers;
+  bool is_broken = false;  // shorter than its head said: only an abrupt end can tell the client
 };
 
 struct StreamStart {

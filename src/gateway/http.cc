@@ -16,6 +16,8 @@ std::string_view reason_phrase(unsigned status) {
       return "OK";
     case 204:
       return "No Content";
+    case 206:
+      return "Partial Content";
     case 304:
       return "Not Modified";
     case 400:
@@ -36,6 +38,8 @@ std::string_view reason_phrase(unsigned status) {
       return "Content Too Large";
     case 415:
       return "Unsupported Media Type";
+    case 416:
+      return "Range Not Satisfiable";
     case 421:
       return "Misdirected Request";
     case 429:
@@ -102,7 +106,7 @@ std::string head_of(const Response& response, Framing framing) {
   if (framing == Framing::by_chunks) {
     head += "Transfer-Encoding: chunked\r\n";
   } else if (framing == Framing::by_length && response.status != 204 && response.status != 304) {
-    head += fmt::format("Content-Length: {}\r\n", response.bytes().size());
+    head += fmt::format("Content-Length: {}\r\n", response.length_bytes());
   }
   if (response.close) {
     head += "Connection: close\r\n";

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -50,8 +51,10 @@ struct Response {
   bool is_for_browsers = true;                     // with the headers that those want; gRPC wants none
   bool close = false;                              // the connection, afterwards
   service::AnswerCharge charge;                    // of `body`; none: it was not charged yet
+  std::optional<std::uint64_t> streamed_bytes;     // of a body that follows as a stream, where that is known
 
   void add(std::string_view name, std::string value) { headers.emplace_back(name, std::move(value)); }
+  [[nodiscard]] std::uint64_t length_bytes() const { return streamed_bytes.value_or(bytes().size()); }
   [[nodiscard]] std::string_view bytes() const {
     if (shared_body) {
       return *shared_body;

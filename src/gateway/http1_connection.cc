@@ -298,9 +298,12 @@ void Http1Connection::begin_stream(StreamStart start) {
   home_.streams += 1;
   home_.answers_by_status[start.head.status] += 1;
   start.head.close = close_after_;
-  out_.add(head_of(start.head, is_http_1_0_ ? Framing::by_end : Framing::by_chunks));
-  state_ =
-      Streaming{std::make_unique<StreamFeed>(std::move(start), !is_http_1_0_, home_.limits, *home_.answers)};
+  const Framing framing = start.head.streamed_bytes ? Framing::by_length
+                          : is_http_1_0_            ? Framing::by_end
+                                                    : Framing::by_chunks;
+  out_.add(head_of(start.head, framing));
+  state_ = Streaming{std::make_unique<StreamFeed>(std::move(start), framing == Framing::by_chunks,
+                                                  home_.limits, *home_.answers)};
   wait_readable();
   (void)write_out();
 }
@@ -321,10 +324,11 @@ void Http1Connection::wake() {
 void Http1Connection::pump() {
   for (auto* stream = feed(); stream != nullptr && !is_waiting_writable_; stream = feed()) {
     stream->fill(out_);
-    if (out_.empty()) {
+    const bool is_last = stream->has_ended();
+    if (out_.empty() && !is_last) {
       return;
     }
-    const bool is_last = stream->has_ended();
+    close_after_ = close_after_ || stream->is_broken();
     if (write_out() && is_last) {
       on_all_written();
     }

@@ -271,12 +271,12 @@ void Http2Stream::wake() {
 void Http2Stream::send_head(const Response& response, bool has_more) {
   const std::string status = std::to_string(response.status);
   const std::string date = response.is_for_browsers ? http_date() : std::string();
-  const std::string length = std::to_string(response.bytes().size());
+  const std::string length = std::to_string(response.length_bytes());
   std::vector<nghttp2_nv> fields = {http2_field(":status", status)};
   for (const auto& [name, value] : headers_of(response, date)) {
     fields.push_back(http2_field(name, value));
   }
-  if (response.is_for_browsers && !response.bytes().empty()) {
+  if (response.is_for_browsers && response.length_bytes() > 0) {
     fields.push_back(http2_field("content-length", length));
   }
   nghttp2_data_provider provider{};
@@ -297,6 +297,9 @@ ssize_t Http2Stream::give(std::span<char> into, std::uint32_t& flags) {
   auto* const stream = feed();
   if (stream != nullptr && out_.empty()) {
     stream->fill(out_);
+    if (stream->is_broken()) {
+      return NGHTTP2_ERR_TEMPORAL_CALLBACK_FAILURE;
+    }
   }
   const std::size_t size_bytes = out_.take(into);
   const auto now = Clock::now();

@@ -29,6 +29,7 @@ struct GatewayLimits {
   std::size_t max_refused_connections = 64;  // beyond those; they are told so before they are closed
   std::size_t max_queued_events = 1'024;     // of one stream; beyond: cut off with RESOURCE_EXHAUSTED
   std::size_t max_queued_size_bytes = 4UL * 1024 * 1024;
+  std::size_t max_downloads = 200;  // by GET; each holds two chunks
   // Streams that need no token; beyond: RESOURCE_EXHAUSTED.
   std::size_t max_health_watches = 1'000;
   std::size_t max_reflections = 100;

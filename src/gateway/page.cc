@@ -81,11 +81,12 @@ std::optional<Response> Page::get(const Request& request, const std::string& con
   // What has its content's hash in its name never changes; the rest is asked for again each time.
   response.add("Cache-Control",
                file->path.starts_with("/assets/") ? "public, max-age=31536000, immutable" : "no-cache");
-  response.add(kContentSecurityPolicy,
-               fmt::format("default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' data:; "
-                           "manifest-src 'self'; worker-src 'self'; connect-src {}; base-uri 'none'; "
-                           "form-action 'none'; frame-ancestors 'none'",
-                           connect_sources));
+  response.add(
+      kContentSecurityPolicy,
+      fmt::format("default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' data: blob:; "
+                  "manifest-src 'self'; worker-src 'self'; connect-src {}; base-uri 'none'; "
+                  "form-action 'none'; frame-ancestors 'none'",
+                  connect_sources));
   if (matches(request.header("if-none-match"), etag)) {
     response.status = 304;
     return response;

@@ -15,14 +15,15 @@ namespace parley::gateway {
 
 namespace {
 
-// Calls that are taken to the leader, and above all its answers: of these so much may wait, or a single one,
-// so that the log's own messages never wait behind many.
+// Calls that are taken to the leader, above all its answers, and blobs: of these so much may wait, or a
+// single one, so that the log's own messages never wait behind many.
 constexpr std::size_t kMaxBulk_bytes = 2UL * 1024 * 1024;
 
 std::size_t bulk_bytes(const node::PeerMessage& message, std::size_t size_bytes) {
-  const bool is_call =
-      std::holds_alternative<node::ForwardCall>(message) || std::holds_alternative<node::CallReply>(message);
-  return is_call && size_bytes > node::kBulkAnswerBytes ? size_bytes : 0;
+  const bool can_wait = std::holds_alternative<blobs::Message>(message) ||
+                        std::holds_alternative<node::ForwardCall>(message) ||
+                        std::holds_alternative<node::CallReply>(message);
+  return can_wait && size_bytes > node::kBulkAnswerBytes ? size_bytes : 0;
 }
 
 }  // namespace

@@ -9,6 +9,7 @@
 
 #include "gateway/client_address.h"
 #include "gateway/connect.h"
+#include "gateway/file_headers.h"
 #include "service/readiness.h"
 #include "service/refusals.h"
 
@@ -121,6 +122,7 @@ Router::Router(const GatewayOptions& options, std::shared_ptr<Loop> loop)
 
 void Router::serve(const RoutedTo& to) {
   to_.emplace(to);
+  downloads_.emplace(to.service, to.node, loop_, options_.limits.max_downloads);
   origins_.emplace(to.own);
   health_.begin_serving([&node = to.node] { return service::why_not_ready(node.status()).empty(); });
   for (auto& [weak, request] : std::exchange(waiting_, {})) {
@@ -168,6 +170,9 @@ void Router::handle_web(const std::shared_ptr<Exchange>& exchange, Request reque
     const std::string origin(request.header("origin"));
     const bool is_shared = !origin.empty() && origins_->is_own_origin(origin, request.header("host"));
     handle_method(exchange, std::move(request), is_shared ? origin : std::string());
+  } else if (request.path.starts_with(kFilesPrefix) &&
+             (request.verb == Verb::get || request.verb == Verb::head)) {
+    downloads_->begin(exchange, request);
   } else {
     exchange->respond(look_up(request));
   }

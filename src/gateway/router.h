@@ -13,6 +13,7 @@
 
 #include "gateway/callee.h"
 #include "gateway/dialect.h"
+#include "gateway/downloads.h"
 #include "gateway/event_encoder.h"
 #include "gateway/exchange.h"
 #include "gateway/gateway.h"
@@ -82,7 +83,8 @@ class Router final : public RequestHandler {
   std::size_t waiting_bytes_ = 0;                                     // of all that have come so
   Health health_;
   Reflection reflection_;
-  std::optional<Origins> origins_;  // since serve()
+  std::optional<Downloads> downloads_;  // since serve()
+  std::optional<Origins> origins_;      // the same
   std::chrono::steady_clock::time_point origins_good_until_;
   EventEncoder events_;
   Page page_{embedded_page()};

@@ -50,6 +50,7 @@ std::optional<std::size_t> StreamFeed::next(Outgoing& out) {
       auto end = start_.encode_end(*next.end);
       trailers_ = std::move(end.trailers);
       has_ended_ = true;
+      is_broken_ = end.is_broken;
       handle_.reset();
       if (end.chunk) {
         add(out, std::move(end.chunk), {});

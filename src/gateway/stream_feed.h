@@ -31,6 +31,7 @@ class StreamFeed {
   void fill(Outgoing& out);
   // Nothing comes after what fill() has given.
   [[nodiscard]] bool has_ended() const { return has_ended_; }
+  [[nodiscard]] bool is_broken() const { return is_broken_; }
   [[nodiscard]] const Fields& trailers() const { return trailers_; }
 
   // Something was put into its queue. `is_blocked`: the client takes nothing now.
@@ -59,6 +60,7 @@ class StreamFeed {
   std::optional<Time> cut_off_at_;  // for a slow reader to take what is on its way, and to hear why it ends
   std::optional<Time> closed_at_;   // for the rest, once nothing more comes
   bool has_ended_ = false;
+  bool is_broken_ = false;
 };
 
 }  // namespace parley::gateway

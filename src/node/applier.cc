@@ -534,6 +534,9 @@ void Applier::note_progress() {
   const chat::Stamp stamp = state_->last_stamp();
   progress_.cluster_time_ms.store(stamp.cluster_time_ms, std::memory_order_relaxed);
   progress_.wall_unix_ms.store(stamp.wall_unix_ms, std::memory_order_relaxed);
+  if (state_->take_news_of_blobs()) {
+    outlet_.blobs_changed(state_->applied());
+  }
   progress_.has_sweep_work.store(state_->has_sweep_work(), std::memory_order_relaxed);
   progress_.next_expiry_ms.store(state_->next_expiry_cluster_time_ms().value_or(INT64_MAX),
                                  std::memory_order_relaxed);

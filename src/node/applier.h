@@ -87,6 +87,8 @@ class ApplyOutlet {
   [[nodiscard]] virtual std::optional<std::string> lacks_room(std::uint64_t /*more_bytes*/) const {
     return std::nullopt;
   }
+  // The state may name other blobs than before `position`.
+  virtual void blobs_changed(base::Position /*position*/) {}
   // What it has as of an entry at which all nodes compare.
   virtual void counted(const chat::CountedState& state) = 0;
   // Stored entries from `first` on, as many as run in a moment; an error says why not. For bringing a

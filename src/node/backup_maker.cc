@@ -17,12 +17,14 @@ std::unexpected<base::Error> no_backup(const std::string& why) {
 }
 
 constexpr const char* kNodeStops = "the node is stopping";
+constexpr std::chrono::milliseconds kLookAtSinkEvery{1};
 
 }  // namespace
 
-BackupMaker::BackupMaker(ChatNode& node, wal::FileSystem& files, const std::string& folder,
+BackupMaker::BackupMaker(ChatNode& node, BlobThread& blobs, wal::FileSystem& files, const std::string& folder,
                          std::string sqlite_vfs, std::function<bool(const std::string&)> copy_state)
     : node_(node),
+      blobs_(blobs),
       files_(files),
       path_(folder + "/" + file_),
       sqlite_vfs_(std::move(sqlite_vfs)),
@@ -52,7 +54,9 @@ void BackupMaker::begin(std::shared_ptr<BackupSink> sink) {
   }
   thread_ = std::jthread([this, sink = std::move(sink)](const std::stop_token& stop) {
     name_this_thread("backup");
+    blobs_.hold(true);  // what the copy names may be deleted before its turn
     const base::Result<void> end = make(*sink, stop);
+    blobs_.hold(false);
     [[maybe_unused]] const auto removed = files_.remove(path_);  // or at the next start
     {
       const std::scoped_lock done(mutex_);
@@ -91,44 +95,74 @@ base::Result<void> BackupMaker::make(BackupSink& sink, const std::stop_token& st
   if (!found || found->cluster_id.is_none()) {
     return no_backup(found ? "this node has no data yet" : found.error().what);
   }
-  return pack({.cluster_id = found->cluster_id,
-               .position = found->applied,
-               .made_unix_ms = made_unix_ms,
-               .state_bytes = copied->size_bytes,
-               .hash_version = static_cast<std::uint64_t>(found->hash.version),
-               .hash = found->hash.value},
-              is_stale, sink, stop);
+  backup::Contents contents{.cluster_id = found->cluster_id,
+                            .position = found->applied,
+                            .made_unix_ms = made_unix_ms,
+                            .state_bytes = copied->size_bytes,
+                            .hash_version = static_cast<std::uint64_t>(found->hash.version),
+                            .hash = found->hash.value};
+  const auto counted =
+      chat::visit_blobs({.path = path_, .vfs = sqlite_vfs_}, [&contents](const base::NamedBlob& blob) {
+        ++contents.blobs;
+        contents.blob_bytes += blob.size_bytes;
+        return true;
+      });
+  const Give give = [&](std::string bytes) -> base::Result<void> {
+    while (sink.is_behind() && !stop.stop_requested()) {
+      std::this_thread::sleep_for(kLookAtSinkEvery);
+    }
+    if (stop.stop_requested()) {
+      return no_backup(kNodeStops);
+    }
+    return sink.on_piece(std::move(bytes), contents.position, is_stale) ? base::Result<void>()
+                                                                        : no_backup("nobody takes it");
+  };
+  backup::Packer packer(contents);
+  auto done = counted ? pack_state(packer, contents.state_bytes, give) : no_backup(counted.error().what);
+  done = done ? pack_blobs(packer, give, stop) : done;
+  if (done) {
+    spdlog::info("a backup is given out: {}", backup::describe(contents));
+  }
+  return done;
 }
 
-base::Result<void> BackupMaker::pack(const backup::Contents& contents, bool is_stale, BackupSink& sink,
-                                     const std::stop_token& stop) {
+base::Result<void> BackupMaker::pack_state(backup::Packer& packer, std::uint64_t size_bytes,
+                                           const Give& give) {
   constexpr std::uint64_t kPieceBytes = 256UL * 1024;
-  constexpr std::chrono::milliseconds kLookAgain{2};
   const auto file = files_.open(path_);
   if (!file) {
     return no_backup(file.error().describe());
   }
-  backup::Packer packer(contents);
-  for (std::uint64_t offset_bytes = 0; offset_bytes < contents.state_bytes;) {
-    if (stop.stop_requested()) {
-      return no_backup(kNodeStops);
-    }
-    if (sink.is_behind()) {
-      std::this_thread::sleep_for(kLookAgain);
-      continue;
-    }
-    const auto state =
-        (*file)->read_at(offset_bytes, std::min(kPieceBytes, contents.state_bytes - offset_bytes));
+  base::Result<void> done;
+  for (std::uint64_t offset_bytes = 0; done && offset_bytes < size_bytes;) {
+    const auto state = (*file)->read_at(offset_bytes, std::min(kPieceBytes, size_bytes - offset_bytes));
     if (!state || state->empty()) {
       return no_backup(state ? "the copy of the state is cut short" : state.error().describe());
     }
     offset_bytes += state->size();
-    if (!sink.on_piece(packer.pack(*state), contents.position, is_stale)) {
-      return no_backup("nobody takes it");
-    }
+    done = give(packer.pack(*state));
   }
-  spdlog::info("a backup is given out: {}", backup::describe(contents));
-  return {};
+  return done;
+}
+
+// One that no node gives is left out, and the backup says so: all the rest is worth having.
+base::Result<void> BackupMaker::pack_blobs(backup::Packer& packer, const Give& give,
+                                           const std::stop_token& stop) {
+  constexpr std::chrono::seconds kBlobPatience{5};
+  base::Result<void> done;
+  const auto visited =
+      chat::visit_blobs({.path = path_, .vfs = sqlite_vfs_}, [&](const base::NamedBlob& named) {
+        blobs_.get(named.hash, std::chrono::steady_clock::now() + kBlobPatience,
+                   [this](base::Result<base::Payload> data) { tell(blob_, std::move(data)); });
+        const auto data = wait_for(blob_, stop);
+        if (!data || (!*data && data->error().code == base::Code::resource_exhausted)) {
+          done = no_backup(data ? "the node is overloaded" : kNodeStops);
+        } else {
+          done = give(packer.pack_blob(*data ? (*data)->view() : ""));
+        }
+        return done.has_value();
+      });
+  return visited ? done : no_backup(visited.error().what);
 }
 
 }  // namespace parley::node

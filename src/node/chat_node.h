@@ -14,6 +14,7 @@
 
 #include "base/error.h"
 #include "base/ids.h"
+#include "blobs/ports.h"
 #include "chat/command.h"
 #include "chat/event.h"
 #include "chat/reader.h"
@@ -143,6 +144,7 @@ struct NodeStatus {
   std::string trouble;       // for people: what this node cannot do now, and why; empty: nothing
   std::string alarm;         // for people: what they have to look at, although it works; empty: nothing
   std::uint32_t differing_nodes = 0;  // have other data than they should, as of the last comparison
+  std::uint64_t lacking_blobs = 0;    // that this node could not fetch when it last tried
 };
 
 // A call that this node cannot answer from its own state, on its way to the leader.
@@ -172,6 +174,16 @@ class ApiHandler {
          error.trouble == base::NodeTrouble::state_unreadable;
 }
 
+// The bytes of files, as blobs::Keeper has it. Who asks has the right to.
+class BlobDesk {
+ public:
+  virtual ~BlobDesk() = default;
+  virtual void put(blobs::Blob blob, Deadline deadline, blobs::PutDone done) = 0;
+  virtual void get(const base::BlobHash& hash, Deadline deadline, blobs::GetDone done) = 0;
+  // `read_for` none: only whether all that this node knows of are there; no reports if it knows of none.
+  virtual void survey(base::Position read_for, Deadline deadline, blobs::SurveyDone done) = 0;
+};
+
 class ChatNode {
  public:
   virtual ~ChatNode() = default;
@@ -187,6 +199,7 @@ class ChatNode {
         std::unexpected(base::refused(base::Code::unimplemented, "NO_SEARCH", "This node keeps no index.")));
   }
   [[nodiscard]] virtual bool is_present(chat::AccountId /*account*/) const { return false; }
+  [[nodiscard]] virtual BlobDesk& blobs() = 0;
 
   // Has the leader's service answer, whoever leads until the deadline. RESOURCE_EXHAUSTED if too many are
   // under way.

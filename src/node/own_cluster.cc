@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "blobs/store.h"
 #include "node/snapshot_files.h"
 
 namespace parley::node {
@@ -61,7 +62,8 @@ std::expected<void, std::string> become_own_cluster(wal::FileSystem& files, Open
   if (auto moved = move_state_on(next_state(folder, path), point); !moved) {
     return std::unexpected(moved.error().what);
   }
-  if (auto synced = files.sync_folder(path); !synced) {
+  const auto unclaimed = blobs::Store(files, path).unclaim(folder.cluster_id());
+  if (auto synced = unclaimed ? files.sync_folder(path) : unclaimed; !synced) {
     return std::unexpected(synced.error().describe());
   }
   // With this record it is another cluster, and not before.

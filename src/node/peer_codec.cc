@@ -9,6 +9,7 @@
 #include <variant>
 
 #include "base/ensure.h"
+#include "base/limits.h"
 #include "parley/internal/v1/peer.pb.h"
 #include "raft/codec.h"
 
@@ -505,6 +506,61 @@ StateReport get(const wire::StateReport& in) {
 
 // ---- the message ----
 
+void put(const blobs::Message& message, wire::BlobMessage& out) {
+  out.set_ask(message.ask.value());
+  std::visit(Overloaded{[&](const blobs::Keep& m) {
+                          out.mutable_keep()->set_hash(m.blob.hash.bytes.data(), m.blob.hash.bytes.size());
+                          out.mutable_keep()->set_data(std::string(m.blob.data.view()));
+                        },
+                        [&](blobs::Kept m) { out.set_kept(std::to_underlying(m)); },
+                        [&](const blobs::Want& m) { out.set_want(m.hash.bytes.data(), m.hash.bytes.size()); },
+                        [&](const blobs::Given& m) { out.set_given(std::string(m.data.view())); },
+                        [&](const blobs::Check& m) {
+                          out.mutable_check()->set_position(m.position.value());
+                          out.mutable_check()->set_reads_all(m.reads_all);
+                        },
+                        [&](const blobs::Report& m) {
+                          out.mutable_report()->set_is_finished(m.is_finished);
+                          out.mutable_report()->set_blobs(m.blobs);
+                          out.mutable_report()->set_mended(m.mended);
+                          out.mutable_report()->set_lacking(m.lacking);
+                        }},
+             message.what);
+}
+
+base::BlobHash blob_hash_of(const std::string& in) {
+  base::BlobHash hash;
+  require(in.size() == hash.bytes.size(), "a hash of a wrong size");
+  std::ranges::copy(in, hash.bytes.begin());
+  return hash;
+}
+
+blobs::Message get(wire::BlobMessage& in) {
+  const blobs::AskId ask(in.ask());
+  require(in.keep().data().size() + in.given().size() <= base::kChunkBytes, "a blob that is larger than any");
+  switch (in.what_case()) {
+    case wire::BlobMessage::kKeep:
+      return {ask, blobs::Keep{{blob_hash_of(in.keep().hash()),
+                                base::Payload(std::move(*in.mutable_keep()->mutable_data()))}}};
+    case wire::BlobMessage::kKept:
+      require(in.kept() >= 1 && in.kept() <= std::to_underlying(blobs::Kept::failed),
+              "an unknown fate of a blob");
+      return {ask, static_cast<blobs::Kept>(in.kept())};
+    case wire::BlobMessage::kWant:
+      return {ask, blobs::Want{blob_hash_of(in.want())}};
+    case wire::BlobMessage::kGiven:
+      return {ask, blobs::Given{base::Payload(std::move(*in.mutable_given()))}};
+    case wire::BlobMessage::kCheck:
+      return {ask, blobs::Check{index_of(in.check().position()), in.check().reads_all()}};
+    case wire::BlobMessage::kReport:
+      return {ask, blobs::Report{in.report().is_finished(), in.report().blobs(), in.report().mended(),
+                                 in.report().lacking()}};
+    case wire::BlobMessage::WHAT_NOT_SET:
+      break;
+  }
+  throw BadFrame{"a message about blobs that this version does not know"};
+}
+
 void put(const PeerMessage& message, wire::PeerMessage& out) {
   std::visit(
       Overloaded{[&](const Hello& m) { put(m, *out.mutable_hello()); },
@@ -532,6 +588,7 @@ void put(const PeerMessage& message, wire::PeerMessage& out) {
                  },
                  [&](const PeersStored& m) { put(m.places, *out.mutable_peers_stored()->mutable_places()); },
                  [&](const StateReport& m) { put(m, *out.mutable_state_report()); },
+                 [&](const blobs::Message& m) { put(m, *out.mutable_blob()); },
                  [&](const Presence& m) {
                    wire::Presence& w = *out.mutable_presence();
                    std::ranges::for_each(m.accounts,
@@ -584,6 +641,8 @@ PeerMessage get(wire::PeerMessage& in) {
     case wire::PeerMessage::kPresence:
       return Presence{
           std::vector<chat::AccountId>(in.presence().accounts().begin(), in.presence().accounts().end())};
+    case wire::PeerMessage::kBlob:
+      return get(*in.mutable_blob());
     case wire::PeerMessage::KIND_NOT_SET:
       break;
   }
@@ -647,6 +706,8 @@ std::size_t estimated_size_bytes(const PeerMessage& message) {
     }
   } else if (const auto* piece = std::get_if<SnapshotPiece>(&message)) {
     bytes += piece->data.size_bytes();
+  } else if (const auto* blob = std::get_if<blobs::Message>(&message)) {
+    bytes += sizeof(base::BlobHash) + blob->data_bytes();
   } else if (const auto* presence = std::get_if<Presence>(&message)) {
     bytes += 10 * presence->accounts.size();
   } else if (const auto* hello = std::get_if<Hello>(&message)) {

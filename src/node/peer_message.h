@@ -10,6 +10,7 @@
 #include "base/error.h"
 #include "base/ids.h"
 #include "base/payload.h"
+#include "blobs/message.h"
 #include "chat/result.h"
 #include "chat/state_machine.h"
 #include "node/api_call.h"
@@ -178,8 +179,8 @@ struct Presence {
   bool operator==(const Presence&) const = default;
 };
 
-using PeerMessage =
-    std::variant<Hello, RaftMessage, FoundingOffer, ForwardWrite, ForwardReply, ForwardCall, CallReply,
-                 SnapshotRequest, SnapshotPiece, JoinRequest, Removal, PeersStored, StateReport, Presence>;
+using PeerMessage = std::variant<Hello, RaftMessage, FoundingOffer, ForwardWrite, ForwardReply, ForwardCall,
+                                 CallReply, SnapshotRequest, SnapshotPiece, JoinRequest, Removal, PeersStored,
+                                 StateReport, Presence, blobs::Message>;
 
 }  // namespace parley::node

@@ -6,10 +6,8 @@
 #include <chrono>
 #include <map>
 #include <mutex>
-#include <set>
 #include <vector>
 
-#include "chat/command.h"
 #include "node/peer_message.h"
 #include "node/steady_time.h"
 
@@ -17,20 +15,6 @@ namespace parley::node {
 
 class PresenceBoard {
  public:
-  // Of an admitted peer.
-  void heard(const Hello& hello) {
-    const std::scoped_lock lock(mutex_);
-    listeners_.erase(hello.self.id);
-    if (hello.has_state() && hello.newest_command >= chat::newest_command_of(chat::StateFormat::teams)) {
-      listeners_.insert(hello.self.id);
-    }
-  }
-  // The peers that know the message.
-  [[nodiscard]] std::set<base::NodeId> listeners() const {
-    const std::scoped_lock lock(mutex_);
-    return listeners_;
-  }
-
   void note(base::NodeId node, Presence presence, SteadyTime now) {
     const std::scoped_lock lock(mutex_);
     std::erase_if(told_, [now](const auto& one) { return one.second.until < now; });
@@ -51,7 +35,6 @@ class PresenceBoard {
   };
 
   mutable std::mutex mutex_;  // guards what follows
-  std::set<base::NodeId> listeners_;
   std::map<base::NodeId, Told> told_;
 };
 

@@ -12,6 +12,7 @@
 
 #include "node/apply_thread.h"
 #include "node/backup_maker.h"
+#include "node/blob_thread.h"
 #include "node/call_server.h"
 #include "node/core_inbox.h"
 #include "node/core_loop.h"
@@ -85,6 +86,7 @@ class RunningReplica final : public Replica,
   [[nodiscard]] bool is_present(chat::AccountId account) const override {
     return presence_.has(account, steady_now());
   }
+  [[nodiscard]] BlobDesk& blobs() override { return blobs_; }
   void call_leader(CallToLeader call, ApiCallback done) override {
     intake_.call_leader(std::move(call), std::move(done));
   }
@@ -109,18 +111,22 @@ class RunningReplica final : public Replica,
       return;
     }
     for (PeerMessage& message : messages) {
-      if (auto* const presence = std::get_if<Presence>(&message)) {  // to the core it means nothing
+      if (auto* const presence = std::get_if<Presence>(&message)) {  // to the core these mean nothing
         presence_.note(from.member.id, std::move(*presence), steady_now());
+      } else if (auto* const blob = std::get_if<blobs::Message>(&message)) {
+        blobs_.on_message(from.member.id, std::move(*blob));
       }
     }
     intake_.messages(from.member, std::move(messages));
   }
   void on_link_up(const Speaker& peer) override {
     admission_.link_up(peer);
+    blobs_.on_link_changed();
     post(LinkUp{peer.member});
   }
   void on_link_down(const raft::Member& peer, LinkLoss why) override {
     admission_.link_down(peer);
+    blobs_.on_link_changed();
     post(LinkDown{peer, why});
   }
   void on_refused(base::NodeId peer, const std::string& reason) override { post(Refused{peer, reason}); }
@@ -182,6 +188,7 @@ class RunningReplica final : public Replica,
   [[nodiscard]] std::optional<std::string> lacks_room(std::uint64_t more_bytes) const override {
     return room_.why_not(more_bytes);
   }
+  void blobs_changed(base::Position position) override { blobs_.on_changed(position); }
   void counted(const chat::CountedState& state) override { post(StateCounted{state}); }
   [[nodiscard]] std::expected<std::vector<raft::Entry>, std::string> read_log(base::Position first) override;
   [[nodiscard]] base::ClusterId cluster_id() const override { return board_.cluster_id(); }
@@ -223,12 +230,14 @@ class RunningReplica final : public Replica,
   Intake intake_;
   SpaceWatch room_;
   ReaderPool readers_;
+  PeerFormats formats_;
   PresenceBoard presence_;
   std::optional<Searcher> searcher_;
   WatchHub hub_;
   DiskWriter disk_;
   LogFetcher fetcher_;
   SnapshotThread snapshots_;
+  BlobThread blobs_;
   BackupMaker backups_;
   CallServer call_server_;
   Applier applier_;
@@ -267,7 +276,8 @@ RunningReplica::RunningReplica(ReplicaOptions options, wal::FileSystem& files, O
           [this](const std::string& what) { fatal(what); }),
       snapshots_({files, options_.data_folder, options_.sqlite_vfs},
                  [this](SnapshotFiles::Outcome outcome) { on_snapshot(std::move(outcome)); }),
-      backups_(*this, files, options_.data_folder, options_.sqlite_vfs,
+      blobs_(*this, transport, formats_, files, options_.data_folder, random_seed()),
+      backups_(*this, blobs_, files, options_.data_folder, options_.sqlite_vfs,
                [this](const std::string& file) { return copy_state(kBackupCopy, file); }),
       call_server_(
           options_.limits.max_calls, options_.limits.max_call_bytes,
@@ -289,6 +299,7 @@ RunningReplica::RunningReplica(ReplicaOptions options, wal::FileSystem& files, O
     loop_.turn(inbox_.take(), steady_now());
     return loop_.next_wakeup();
   });
+  blobs_.begin();
 }
 
 // Who brings work ends before who does it: everybody who waits is answered.
@@ -315,6 +326,7 @@ void RunningReplica::end(Farewell farewell) {
     searcher_->stop();
   }
   backups_.stop();
+  blobs_.stop();
   room_.stop();
   call_server_.stop();
   apply_thread_.end(farewell);
@@ -415,6 +427,7 @@ NodeStatus RunningReplica::status() const {
   status.log_writes = disk_.writes();
   status.log_write_us = disk_.write_us();
   status.disk_free_bytes = room_.free_bytes();
+  status.lacking_blobs = blobs_.lacking();
   status.acknowledged_writes = intake_.acknowledged_writes();
   status.as_of = as_of();
   status.as_of.position = base::Position(progress_.applied.load(std::memory_order_acquire));
@@ -426,7 +439,7 @@ NodeStatus RunningReplica::status() const {
 std::expected<void, std::string> RunningReplica::on_hello(const Hello& hello) {
   auto admitted = admission_.check(hello);
   if (admitted) {
-    presence_.heard(hello);
+    formats_.heard(hello);
   }
   // Its addresses, and whether it has state, are worth knowing in either case.
   if (hello.self.id != self_.id) {
@@ -542,7 +555,7 @@ void RunningReplica::are_present(std::vector<chat::AccountId>&& accounts) {
   if (accounts.empty()) {
     return;
   }
-  for (const base::NodeId peer : presence_.listeners()) {
+  for (const base::NodeId peer : formats_.who_know(chat::StateFormat::teams)) {
     [[maybe_unused]] const bool sent = transport_.send(peer, Presence{accounts});
   }
   transport_.flush();

@@ -6,6 +6,7 @@
 #include <filesystem>
 #include <utility>
 
+#include "blobs/store.h"
 #include "chat/state_inspection.h"
 #include "node/own_cluster.h"
 #include "node/snapshot_files.h"
@@ -15,16 +16,18 @@ namespace {
 
 using Restored = std::expected<backup::Contents, std::string>;
 
-Restored unpack_state(wal::FileSystem& files, const std::string& backup_file, const std::string& path) {
+Restored unpack_state(wal::FileSystem& files, const std::string& backup_file, const std::string& path,
+                      blobs::Store& store) {
   const auto file = files.create(path);
   if (!file) {
     return std::unexpected(file.error().describe());
   }
-  auto contents = backup::unpack_file(
-      backup_file, [&file](std::string_view bytes, std::uint64_t offset_bytes, const auto&) {
-        const auto written = (*file)->write_at(offset_bytes, bytes);
-        return written ? backup::Done() : std::unexpected(written.error().describe());
-      });
+  auto contents = backup::unpack_file(backup_file, [&](std::string_view bytes, std::uint64_t offset_bytes,
+                                                       const backup::Contents& said) {
+    const auto written = offset_bytes < said.state_bytes ? (*file)->write_at(offset_bytes, bytes)
+                                                         : store.put(blobs::make_blob(std::string(bytes)));
+    return written ? backup::Done() : std::unexpected(written.error().describe());
+  });
   if (!contents) {
     return contents;
   }
@@ -44,12 +47,12 @@ Restored unpack_state(wal::FileSystem& files, const std::string& backup_file, co
 }
 
 Restored make_data(wal::FileSystem& files, const std::string& backup_file, const std::string& path,
-                   base::NodeId id) {
+                   base::NodeId id, blobs::Store& store) {
   auto folder = open_folder(files, path, {.seed = randombytes_random()}, {}, {id, {}});
   if (!folder) {
     return std::unexpected(folder.error());
   }
-  auto contents = unpack_state(files, backup_file, next_state(*folder, path).path);
+  auto contents = unpack_state(files, backup_file, next_state(*folder, path).path, store);
   const auto done = contents ? become_own_cluster(files, *folder, path, id) : backup::Done();
   return done ? contents : std::unexpected(done.error());
 }
@@ -103,7 +106,12 @@ Restored restore(wal::FileSystem& files, const std::string& backup_file, const s
       std::filesystem::remove(data_folder + "/" + name, ignored);
     }
   }
-  auto contents = make_data(files, backup_file, aside + "/data", id);
+  // Where they will stay, which may be a disk of their own. Those of a failed attempt are named by nothing.
+  blobs::Store store(files, data_folder);
+  auto contents = make_data(files, backup_file, aside + "/data", id, store);
+  if (!contents && !has(blobs::kFolder)) {
+    std::filesystem::remove_all(data_folder + "/" + blobs::kFolder, ignored);
+  }
   if (const auto moved = contents ? move_data(files, aside + "/data", data_folder) : wal::DiskResult<void>();
       !moved) {
     return std::unexpected(moved.error().describe());

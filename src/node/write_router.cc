@@ -36,6 +36,7 @@ bool makes_room(std::string_view bytes) {
     return guess->is_for_deletion;  // rule 18
   }
   return command && (std::holds_alternative<chat::DeleteMessages>(*command) ||
+                     std::holds_alternative<chat::DeleteFile>(*command) ||
                      std::holds_alternative<chat::DeleteAccount>(*command));
 }
 

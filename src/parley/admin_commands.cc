@@ -6,6 +6,7 @@
 #include <cctype>
 #include <memory>
 
+#include "base/size_words.h"
 #include "base/text_list.h"
 #include "base/web_address.h"
 #include "parley/app.h"
@@ -30,6 +31,9 @@ struct AdminWords {
   std::uint64_t link = 0;
   std::uint64_t limit = 50;
   bool admins_only = false;
+  std::optional<std::uint64_t> file_bytes;
+  std::optional<std::uint64_t> account_bytes;
+  std::optional<std::uint64_t> cluster_bytes;
 };
 using AdminWordsPtr = std::shared_ptr<AdminWords>;
 
@@ -289,6 +293,53 @@ void add_standing_commands(Command& admin, const AdminWordsPtr& typed) {
   audit.run = as_errand(typed, list_audit);
 }
 
+ExitCode file_limits(Errand& errand, const AdminWords& typed) {
+  v1::SetFileLimitsRequest request;
+  if (typed.file_bytes) {
+    request.set_file_bytes(*typed.file_bytes);
+  }
+  if (typed.account_bytes) {
+    request.set_account_bytes(*typed.account_bytes);
+  }
+  if (typed.cluster_bytes) {
+    request.set_cluster_bytes(*typed.cluster_bytes);
+  }
+  if (request.ByteSizeLong() > 0) {
+    request.set_request_id(typed.request_id);
+    return errand.write<v1::SetFileLimitsResponse>(request, "saved");
+  }
+  const auto now = errand.read<v1::GetFileLimitsResponse>(v1::GetFileLimitsRequest());
+  if (!now) {
+    return now.error();
+  }
+  print_line(errand.session().json()
+                 ? to_json(*now)
+                 : fmt::format("file     {}\naccount  {}\ncluster  {}, of which {} are used",
+                               base::size_words(now->file_bytes()), base::size_words(now->account_bytes()),
+                               base::size_words(now->cluster_bytes()),
+                               base::size_words(now->cluster_used_bytes())));
+  return ExitCode::done;
+}
+
+void add_limits_command(Command& admin, const AdminWordsPtr& typed) {
+  Command& limits =
+      add_command(admin, "limits", "Show or set the space for files", "parley admin limits --file 200MB");
+  limits.options = {{.name = "--file",
+                     .value = "SIZE",
+                     .about = "Of one, up to 1GiB",
+                     .take = size_into(typed->file_bytes)},
+                    {.name = "--account",
+                     .value = "SIZE",
+                     .about = "Of each person's together",
+                     .take = size_into(typed->account_bytes)},
+                    {.name = "--cluster",
+                     .value = "SIZE",
+                     .about = "Of all; every node keeps them all",
+                     .take = size_into(typed->cluster_bytes)}};
+  add_request_id(limits, typed->request_id);
+  limits.run = as_errand(typed, file_limits);
+}
+
 }  // namespace
 
 void add_admin_commands(Command& program) {
@@ -305,6 +356,7 @@ void add_admin_commands(Command& program) {
                     .take = path_into(typed->data)}};
   add_door_commands(admin, typed);
   add_standing_commands(admin, typed);
+  add_limits_command(admin, typed);
 }
 
 }  // namespace parley::cli

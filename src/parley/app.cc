@@ -140,6 +140,7 @@ ExitCode run(int argc, char** argv) {
   add_account_commands(program);
   add_message_commands(program);
   add_change_commands(program);
+  add_file_commands(program);
   add_room_commands(program);
   add_people_commands(program);
   add_watch_command(program);

@@ -13,6 +13,7 @@ namespace parley::cli {
 void add_account_commands(Command& program);
 void add_message_commands(Command& program);
 void add_change_commands(Command& program);
+void add_file_commands(Command& program);
 void add_room_commands(Command& program);
 void add_people_commands(Command& program);
 void add_watch_command(Command& program);

@@ -27,8 +27,8 @@ base::Error bad_backup(const std::string& why) {
 
 backup::Unpacker::Sink shown_in(Progress& progress, std::string_view doing) {
   return [&progress, doing](std::string_view, std::uint64_t offset_bytes, const backup::Contents& contents) {
-    progress.set(fmt::format("{}: {}% of {} MiB", doing, 100 * offset_bytes / contents.state_bytes,
-                             contents.state_bytes >> 20U));
+    const std::uint64_t size_bytes = std::max<std::uint64_t>(1, contents.state_bytes + contents.blob_bytes);
+    progress.set(fmt::format("{}: {}% of {} MiB", doing, 100 * offset_bytes / size_bytes, size_bytes >> 20U));
     return progress.interruption().stop_token().stop_requested() ? std::unexpected("interrupted")
                                                                  : backup::Done();
   };
@@ -37,6 +37,12 @@ backup::Unpacker::Sink shown_in(Progress& progress, std::string_view doing) {
 // `more`: fields of JSON.
 ExitCode tell_backup(const Session& session, const std::string& file, const backup::Contents& contents,
                      const std::string& more) {
+  if (contents.lacking_blobs > 0) {
+    return session.fail(base::refused(
+        base::Code::data_loss, "FILES_LACKING",
+        fmt::format("{} can be restored, with all messages; but no node in reach had all files: {}", file,
+                    backup::describe(contents))));
+  }
   print_line(session.json()
                  ? fmt::format(R"({{"file":{},"clusterId":"{}","position":"{}","stateHash":"{:016x}"{}}})",
                                json_string(file), base::to_string(contents.cluster_id),

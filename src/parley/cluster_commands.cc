@@ -94,25 +94,71 @@ ExitCode transfer(Session& session, const Typed& typed) {
                                                });
 }
 
+// A node whose disk hangs may still compare its state.
+bool is_unread(const v1::NodeFiles& node, const v1::VerifyNodesResponse& states) {
+  return !node.finished() && std::ranges::any_of(states.nodes(), [&node](const v1::ComparedNode& state) {
+    return state.node_id() == node.node_id() && (!node.silent() || state.likeness() != v1::LIKENESS_SILENT);
+  });
+}
+
+// Until all that run have read all their chunks; each answer takes a moment while they have not.
+base::Result<v1::VerifyFilesResponse> verify_files(client::Admin& admin, const client::AdminCall& call,
+                                                   const v1::VerifyNodesResponse& states,
+                                                   Progress& progress) {
+  constexpr int kMostSilences = 5;
+  v1::VerifyFilesRequest request;
+  request.set_position(states.position());
+  for (int silences = 0;;) {
+    auto answer = admin.read<v1::VerifyFilesResponse>(request, call);
+    if (!answer) {
+      const bool is_older = answer.error().code == base::Code::unimplemented;
+      return is_older ? v1::VerifyFilesResponse() : answer;
+    }
+    const auto busy = std::ranges::find_if(answer->nodes(),
+                                           [&states](const auto& node) { return is_unread(node, states); });
+    if (busy == answer->nodes().end()) {
+      return answer;
+    }
+    if (silences = busy->silent() ? silences + 1 : 0; silences == kMostSilences) {
+      return std::unexpected(
+          base::refused(base::Code::unavailable, "FILES_NOT_READ",
+                        fmt::format("node {} does not tell of its files", busy->node_id())));
+    }
+    progress.set(fmt::format("node {} reads its files: {} chunks", busy->node_id(), busy->chunks()));
+  }
+}
+
 ExitCode verify(Session& session, const Typed& typed) {
   auto admin = connect_to_local_node(session, typed.data);
   if (!admin) {
     return admin.error();
   }
   Progress progress("comparing");
-  const auto outcome = admin->write<v1::VerifyNodesResponse>(
-      v1::VerifyNodesRequest(), {.timeout = session.timeout(), .stop = session.call(progress).stop});
+  const client::AdminCall call{.timeout = session.timeout(), .stop = session.call(progress).stop};
+  const auto outcome = admin->write<v1::VerifyNodesResponse>(v1::VerifyNodesRequest(), call);
+  const auto* const done = std::get_if<client::Done<v1::VerifyNodesResponse>>(&outcome);
+  const auto files =
+      done != nullptr ? verify_files(*admin, call, done->answer, progress) : v1::VerifyFilesResponse();
   progress.end();
-  ExitCode verdict = ExitCode::done;
-  if (const auto* done = std::get_if<client::Done<v1::VerifyNodesResponse>>(&outcome)) {
-    verdict = exit_code_of(done->answer);
+  if (done == nullptr) {
+    return session.finish(outcome, [](const auto&) {});
   }
-  const ExitCode code = session.finish(outcome, [](const v1::VerifyNodesResponse& answer) {
-    for (const std::string& line : verdict_table(answer)) {
-      print_line(line);
-    }
-  });
-  return code == ExitCode::done ? verdict : code;
+  const v1::VerifyFilesResponse told = files.value_or(v1::VerifyFilesResponse());
+  if (std::string json = to_json(done->answer); session.json()) {
+    print_line(told.nodes().empty() ? json : json.insert(json.size() - 1, R"(,"files":)" + to_json(told)));
+  } else {
+    std::ranges::for_each(verdict_table(done->answer), print_line);
+    std::ranges::for_each(verdict_table(told), print_line);
+  }
+  if (const ExitCode verdict = exit_code_of(done->answer); verdict != ExitCode::done) {
+    return verdict;
+  }
+  if (!files) {
+    return session.fail(files.error());
+  }
+  return std::ranges::any_of(told.nodes(), [](const auto& node) { return node.lacking() > 0; })
+             ? ExitCode::refused
+             : ExitCode::done;
 }
 
 // Of the node whose folder was named: by that, no log-in is needed. The others answer whoever has one.

@@ -41,6 +41,21 @@ std::vector<std::string> verdict_table(const v1::VerifyNodesResponse& answer) {
   return lines;
 }
 
+std::vector<std::string> verdict_table(const v1::VerifyFilesResponse& answer) {
+  std::vector<std::string> lines{"", "node    chunks  files"};
+  for (const v1::NodeFiles& node : answer.nodes()) {
+    std::string words =
+        node.lacking() == 0
+            ? "whole"
+            : fmt::format("{} LACKING: no node gave them, or the disk is full", node.lacking());
+    words += node.mended() == 0 ? "" : fmt::format("; {} mended from other nodes", node.mended());
+    lines.push_back(fmt::format("{:>4}  {:>8}  {}", node.node_id(),
+                                node.silent() ? "-" : std::to_string(node.chunks()),
+                                node.silent() ? "no answer" : words));
+  }
+  return answer.nodes().empty() ? std::vector<std::string>() : lines;
+}
+
 ExitCode exit_code_of(const v1::VerifyNodesResponse& answer) {
   if (std::ranges::any_of(answer.nodes(), [](const v1::ComparedNode& node) {
         return has_told(node.likeness()) && node.likeness() != v1::LIKENESS_SAME;

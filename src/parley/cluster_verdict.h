@@ -11,6 +11,8 @@
 namespace parley::cli {
 
 [[nodiscard]] std::vector<std::string> verdict_table(const v1::VerifyNodesResponse& answer);
+// None where there are no files.
+[[nodiscard]] std::vector<std::string> verdict_table(const v1::VerifyFilesResponse& answer);
 // done: all that have told have the same; refused: one has not; unavailable: nobody has told yet.
 [[nodiscard]] ExitCode exit_code_of(const v1::VerifyNodesResponse& answer);
 

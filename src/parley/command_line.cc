@@ -106,7 +106,9 @@ class Parser {
 
   [[nodiscard]] const Option* find_option(std::string_view word) const {
     for (const Command* const command : std::views::reverse(path_)) {
-      const auto found = std::ranges::find(command->options, name_in(word), &Option::name);
+      const auto found = std::ranges::find_if(command->options, [word](const Option& option) {
+        return option.name == name_in(word) || option.short_name == word;
+      });
       if (found != command->options.end()) {
         return &*found;
       }
@@ -212,7 +214,8 @@ class Parser {
       mistake("no command was given");
     }
     if (argument_ < command.arguments.size() && taken_ == 0 &&
-        command.arguments[argument_].arity != Arity::optional) {
+        command.arguments[argument_].arity != Arity::optional &&
+        !given_.contains(command.arguments[argument_].unless)) {
       mistake(command.arguments[argument_].name + " is required" +
               (text_is_next() ? "; - reads it from standard input" : ""));
     }

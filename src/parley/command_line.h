@@ -10,6 +10,7 @@
 #include <expected>
 #include <functional>
 #include <list>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -28,8 +29,9 @@ struct Option {
   std::string value;  // how help calls its value; empty: a flag, which takes "true" or "false"
   std::string about;
   Take take;
-  bool is_list = false;         // may be given several times
-  bool may_follow_text = true;  // else it is a part of it
+  bool is_list = false;                   // may be given several times
+  bool may_follow_text = true;            // else it is a part of it
+  std::optional<std::string> short_name;  // "-o"
 };
 
 enum class Arity : std::uint8_t { one, optional, many, text };
@@ -38,7 +40,8 @@ struct Argument {
   std::string name;
   Arity arity = Arity::one;
   std::string about;
-  Take take;  // once for each word
+  Take take;           // once for each word
+  std::string unless;  // the option with which it may be left out
 };
 
 struct Command {

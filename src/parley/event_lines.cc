@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <array>
 
+#include "base/size_words.h"
 #include "parley/output.h"
 #include "parley/terminal_text.h"
 
@@ -54,6 +55,17 @@ std::string marks_of(const v1::Message& message) {
   marks += details.pinned() ? " (pinned)" : "";
   for (const v1::Reaction& reaction : details.reactions()) {
     marks += fmt::format(" ({} {})", terminal_line(reaction.emoji()), reaction.count());
+  }
+  return marks + file_marks_of(message);
+}
+
+std::string file_marks_of(const v1::Message& message) {
+  std::string marks;
+  for (const v1::File& file : message.details().files()) {
+    const std::string name = message.body() == file.name() ? "" : terminal_line(file.name()) + ", ";
+    marks += file.gone()
+                 ? " (file deleted)"
+                 : fmt::format(" (file {}, {}{})", file.id(), name, base::size_words(file.size_bytes()));
   }
   return marks;
 }

@@ -13,6 +13,8 @@ namespace parley::cli {
 [[nodiscard]] std::string message_line(const v1::Message& message);
 // " (edited) (👍 2)": they stand before the body, which could forge them.
 [[nodiscard]] std::string marks_of(const v1::Message& message);
+// Of those, " (file 17, report.pdf, 2 MB)".
+[[nodiscard]] std::string file_marks_of(const v1::Message& message);
 [[nodiscard]] std::string event_line(const v1::WatchResponse& event);
 [[nodiscard]] std::string profile_line(const v1::Profile& profile);
 

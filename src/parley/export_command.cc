@@ -8,6 +8,7 @@
 
 #include "base/whole_file.h"
 #include "parley/app.h"
+#include "parley/event_lines.h"
 #include "parley/terminal_text.h"
 #include "parley/values.h"
 
@@ -125,9 +126,9 @@ class Export {
       std::string json;
       for (const v1::Message& message : page->messages()) {
         json += to_json(message) + '\n';
-        html += fmt::format("<article><b>{}</b> <time>{}</time><p dir=\"auto\">{}</p></article>\n",
+        html += fmt::format("<article><b>{}</b> <time>{}</time>{}<p dir=\"auto\">{}</p></article>\n",
                             html_text(message.sender()), local_time(message.sent_at()),
-                            html_text(message.body()));
+                            html_text(file_marks_of(message)), html_text(message.body()));
         ++messages_;
       }
       if (auto written = write(json, std::exchange(html, {})); !written) {

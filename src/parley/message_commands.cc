@@ -14,6 +14,7 @@
 #include "parley/event_lines.h"
 #include "parley/input.h"
 #include "parley/terminal_text.h"
+#include "parley/uploads.h"
 #include "parley/values.h"
 
 namespace parley::cli {
@@ -24,6 +25,8 @@ struct SendOptions {
   std::vector<std::string> words;
   std::uint64_t recipient_id = 0;
   std::uint64_t reply_to = 0;
+  std::vector<std::string> files;
+  std::optional<std::string> file_name;
   std::string request_id;
 };
 
@@ -47,32 +50,11 @@ std::string hint_at_room(Session& session, const std::string& name) {
   return is_room ? fmt::format(" For the room, write '#{}' with the quotes.", name) : "";
 }
 
-ExitCode send(Session& session, const SendOptions& options) {
-  if (!session.is_logged_in()) {
-    return ExitCode::refused;
-  }
-  const auto room = room_named(session, options.recipient, false);
-  if (!room) {
-    return room.error();
-  }
-  auto body = body_of(options.words);
-  if (!body) {
-    return session.fail(body.error());
-  }
-  if (const auto good = check_body(*body); !good) {
-    return session.fail(good.error());
-  }
-  v1::SendMessageRequest request;
-  request.set_recipient(*room == 0 ? options.recipient : "");
-  request.set_room_id(*room);
-  request.set_reply_to(options.reply_to);
-  request.set_recipient_id(options.recipient_id);
-  request.set_body(*std::move(body));
-  request.set_request_id(options.request_id);
+ExitCode send_request(Session& session, const SendOptions& options, const v1::SendMessageRequest& request) {
   Progress progress("sending");
   auto call = session.call(progress);
   call.unknown_before = !options.request_id.empty();
-  auto outcome = session.client().send_message(std::move(request), call);
+  auto outcome = session.client().send_message(request, call);
   progress.end();
   if (auto* const refused = std::get_if<client::Refused>(&outcome);
       refused != nullptr && refused->error.reason == "REQUEST_ID_REUSED") {
@@ -84,9 +66,74 @@ ExitCode send(Session& session, const SendOptions& options) {
     refused->error.message += hint_at_room(session, options.recipient);
   }
   return session.finish(outcome, [&](const v1::SendMessageResponse& answer) {
-    print_line(fmt::format("sent [{}] to {}", answer.message().id(),
-                           terminal_line(*room == 0 ? answer.message().recipient() : options.recipient)));
+    print_line(fmt::format(
+        "sent [{}] to {}", answer.message().id(),
+        terminal_line(request.room_id() == 0 ? answer.message().recipient() : options.recipient)));
+    if (options.files.empty() && options.words.size() > 2 && options.words.rbegin()[1] == "--file") {
+      print_trouble("no file was sent: behind the text, --file is text; write it before");
+    }
   });
+}
+
+std::string mistake_of_files(const SendOptions& options) {
+  if (options.files.size() > base::kMaxFilesPerMessage) {
+    return fmt::format("a message takes {} files", base::kMaxFilesPerMessage);
+  }
+  if (options.file_name && options.files.size() != 1) {
+    return "--name needs exactly one --file";
+  }
+  const bool is_text_piped = options.words.size() == 1 && options.words.front() == "-";
+  return std::ranges::count(options.files, "-") > (is_text_piped ? 0 : 1)
+             ? "standard input can be read only once"
+             : "";
+}
+
+ExitCode send_with_files(Session& session, const SendOptions& options, v1::SendMessageRequest& request) {
+  Errand errand(session);
+  if (options.request_id.empty()) {  // a wrong name or room is told before the upload, not after it
+    v1::ListFilesRequest place;
+    place.set_peer(request.recipient());
+    place.set_conversation_id(request.room_id());
+    place.set_page_size(1);
+    if (const auto known = errand.read<v1::ListFilesResponse>(place, options.recipient + ": "); !known) {
+      return known.error();
+    }
+  }
+  return with_uploads(errand, {options.files, options.file_name, options.request_id},
+                      [&](const Uploaded& uploaded) {
+                        request.mutable_file_ids()->Add(uploaded.ids.begin(), uploaded.ids.end());
+                        request.set_request_id(uploaded.request_id);
+                        return send_request(session, options, request);
+                      });
+}
+
+ExitCode send(Session& session, const SendOptions& options) {
+  if (const std::string mistake = mistake_of_files(options); !mistake.empty()) {
+    return session.fail_usage(mistake);
+  }
+  if (!session.is_logged_in()) {
+    return ExitCode::refused;
+  }
+  const auto room = room_named(session, options.recipient, false);
+  if (!room) {
+    return room.error();
+  }
+  auto body = body_of(options.words);
+  if (!body) {
+    return session.fail(body.error());
+  }
+  if (const auto good = check_body(*body); !good && (options.files.empty() || !body->empty())) {
+    return session.fail(good.error());
+  }
+  v1::SendMessageRequest request;
+  request.set_recipient(*room == 0 ? options.recipient : "");
+  request.set_room_id(*room);
+  request.set_reply_to(options.reply_to);
+  request.set_recipient_id(options.recipient_id);
+  request.set_body(*std::move(body));
+  request.set_request_id(options.request_id);
+  return options.files.empty() ? send_request(session, options, request)
+                               : send_with_files(session, options, request);
 }
 
 struct ListOptions {
@@ -275,6 +322,7 @@ void add_send_command(Command& program) {
   Command& command = add_command(program, "send", "Send a message; - reads it from standard input",
                                  "parley send bob see you at six\n"
                                  "  parley send bob - < letter.txt\n"
+                                 "  parley send bob --file report.pdf as promised\n"
                                  "  parley send bob -- --json is an option, and here it is text");
   command.arguments = {
       {.name = "NAME", .about = "To whom: a name, or '#room'", .take = name_into(sending->recipient)},
@@ -282,7 +330,8 @@ void add_send_command(Command& program) {
        .arity = Arity::text,
        .about =
            "The message, 1 to 16384 bytes; - reads it from standard input; after -- nothing is an option",
-       .take = words_into(sending->words)}};
+       .take = words_into(sending->words),
+       .unless = "--file"}};
   command.options = {{.name = "--recipient-id",
                       .value = "ID",
                       .about = "Only if the name still belongs to the account with this id",
@@ -291,6 +340,17 @@ void add_send_command(Command& program) {
                       .value = "ID",
                       .about = "Quote this message, if it is of the same conversation; before the text",
                       .take = id_into(sending->reply_to),
+                      .may_follow_text = false},
+                     {.name = "--file",
+                      .value = "PATH",
+                      .about = "Send this along, or alone; - is standard input; up to 10, before the text",
+                      .take = words_into(sending->files),
+                      .is_list = true,
+                      .may_follow_text = false},
+                     {.name = "--name",
+                      .value = "NAME",
+                      .about = "What that file is called",
+                      .take = line_into(sending->file_name),
                       .may_follow_text = false}};
   add_request_id(command, sending->request_id);
   command.run = [sending](Session& session) { return send(session, *sending); };

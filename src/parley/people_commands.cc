@@ -8,6 +8,7 @@
 #include "parley/event_lines.h"
 #include "parley/input.h"
 #include "parley/terminal_text.h"
+#include "parley/uploads.h"
 #include "parley/values.h"
 
 namespace parley::cli {
@@ -16,6 +17,7 @@ namespace {
 struct PeopleWords {
   std::optional<std::string> name;
   std::optional<std::string> about;
+  std::optional<std::string> picture;
   std::string request_id;
 };
 
@@ -26,6 +28,10 @@ ExitCode find_people(Errand& errand, const PeopleWords& typed) {
 }
 
 ExitCode me(Errand& errand, const PeopleWords& typed) {
+  if (typed.picture) {
+    return typed.name || typed.about ? errand.session().fail_usage("--picture takes a command of its own")
+                                     : set_picture(errand, 0, *typed.picture, typed.request_id);
+  }
   if (!typed.name && !typed.about) {
     v1::GetProfilesRequest request;
     request.add_account_ids(errand.session().profile().account_id);
@@ -60,7 +66,11 @@ void add_people_commands(Command& program) {
        .value = "TEXT",
        .about = "Shown beside your account's name",
        .take = line_into(typed->name)},
-      {.name = "--about", .value = "TEXT", .about = "A line about you", .take = line_into(typed->about)}};
+      {.name = "--about", .value = "TEXT", .about = "A line about you", .take = line_into(typed->about)},
+      {.name = "--picture",
+       .value = "PATH",
+       .about = "Of up to 262 KB; '' removes it",
+       .take = [typed](const std::string& path) { return text_into(typed->picture.emplace())(path); }}};
   add_request_id(own, typed->request_id);
   own.run = as_errand(typed, me);
 }

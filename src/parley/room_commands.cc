@@ -9,6 +9,7 @@
 #include "parley/event_lines.h"
 #include "parley/input.h"
 #include "parley/terminal_text.h"
+#include "parley/uploads.h"
 #include "parley/values.h"
 
 namespace parley::cli {
@@ -18,6 +19,7 @@ struct RoomWords {
   std::optional<std::string> room;
   std::optional<std::string> text;  // a topic, or a new name
   std::vector<std::string> names;
+  std::string picture;
   bool by_invitation = false;
   bool hides_past = false;
   bool joined_only = false;
@@ -178,6 +180,14 @@ void add_update_commands(Command& room, const RoomWordsPtr& typed) {
   add_room_command(room, typed, "rename", "Give it another name", " lobby", rename).arguments.push_back(text);
   add_room_command(room, typed, "topic", "Say what it is about", " News for all", topic)
       .arguments.push_back(text);
+  add_room_command(room, typed, "picture", "Give it a picture", " logo.png",
+                   [](Errand& errand, const RoomWords& words) {
+                     const auto found = errand.room(*words.room);
+                     return found ? set_picture(errand, found->id(), words.picture, words.request_id)
+                                  : found.error();
+                   })
+      .arguments.push_back(
+          {.name = "PATH", .about = "Of up to 262 KB; '' removes it", .take = text_into(typed->picture)});
   add_room_command(room, typed, "make-private", "Hide it from all but its members", "", close)
       .options.push_back(undo_option(typed));
   add_room_command(room, typed, "archive", "Keep it for reading only", "", archive)

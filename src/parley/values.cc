@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <cctype>
 #include <charconv>
 #include <cmath>
 #include <string_view>
@@ -165,6 +166,26 @@ Take ids_into(std::vector<std::uint64_t>& into) {
       into.push_back(*id);
     }
     return {};
+  };
+}
+
+Take size_into(std::optional<std::uint64_t>& into_bytes) {
+  return [&into_bytes](const std::string& value) -> Taken {
+    const std::string_view text = base::trimmed(value);
+    double number = -1;
+    const char* const end = std::from_chars(text.begin(), text.end(), number, std::chars_format::fixed).ptr;
+    std::string unit(base::trimmed({end, text.end()}));
+    std::ranges::transform(unit, unit.begin(),
+                           [](unsigned char c) { return static_cast<char>(std::tolower(c)); });
+    const std::size_t power = std::string_view("kmgt").find(unit[0]) + 1;
+    unit.erase(0, power == 0 ? 0 : 1);
+    const bool is_binary = power != 0 && unit == "ib";
+    number *= std::pow(is_binary ? 1'024.0 : 1'000.0, static_cast<double>(power));
+    if (number >= 0 && number < 1e18 && (unit.empty() || unit == "b" || is_binary)) {
+      into_bytes = std::llround(number);
+      return {};
+    }
+    return std::unexpected("\"" + value + "\" is no size like 200MB or 1.5GB");
   };
 }
 

@@ -34,6 +34,8 @@ enum class LinkKind : bool { invitation, reset };
 // Ids as lists show them, too: 12, [12] and "12, 15".
 [[nodiscard]] Take ids_into(std::vector<std::uint64_t>& into);
 [[nodiscard]] Take number_into(double& into, double least, double most);
+// 500, 200MB, "1.5 g", 1GiB
+[[nodiscard]] Take size_into(std::optional<std::uint64_t>& into_bytes);
 // "A, B": HOST:PORT each.
 [[nodiscard]] Take addresses_into(std::vector<std::string>& into);
 // The same, or URLs.

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "base/local_socket.h"
+#include "blobs/store.h"
 #include "node/folder_refusals.h"
 #include "node/snapshot_files.h"
 #include "wal/segment.h"
@@ -26,9 +27,9 @@ bool is_in_data_folder(const std::string& name) {
   constexpr std::string_view kEnd = ".db";
   const std::size_t end = name.find(kEnd);
   const std::string file = end == std::string::npos ? name : name.substr(0, end + kEnd.size());
-  return name == "log" || file == node::kSearchFile || node::is_state(file) || node::is_left_over(file, "") ||
-         name == node::kRemovedFile || name == node::kBeginAnewFile || name == node::kJoinsFile ||
-         name == node::kRestoringFolder || name == base::kAdminSocketName;
+  return name == "log" || name == blobs::kFolder || file == node::kSearchFile || node::is_state(file) ||
+         node::is_left_over(file, "") || name == node::kRemovedFile || name == node::kBeginAnewFile ||
+         name == node::kJoinsFile || name == node::kRestoringFolder || name == base::kAdminSocketName;
 }
 bool is_in_log(const std::string& name) { return wal::parse_segment_file_name(name).has_value(); }
 

@@ -139,6 +139,7 @@ class Call : public CallBase {
       has_request_id = std::ranges::none_of(request_->messages(),
                                             [](const auto& message) { return message.request_id().empty(); });
     }
+    has_request_id = has_request_id || std::is_same_v<Request, v1::WriteFileRequest>;  // as good as one
     // What this node has not looked at, it does not pass on: so it is never larger than what came.
     request_->DiscardUnknownFields();
     return {request_->SerializeAsString(), has_request_id};

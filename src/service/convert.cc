@@ -64,6 +64,9 @@ void put_details(const chat::MessageDetails& details, chat::AccountId viewer, v1
     one.mutable_names()->Add(reaction.names.begin(), reaction.names.end());
     one.set_mine(std::ranges::find(reaction.accounts, viewer) != reaction.accounts.end());
   }
+  for (const chat::File& file : details.files) {
+    service::convert(file, *out.add_files());
+  }
   for (const chat::AccountId account : details.mentioned) {
     account.is_none() ? out.set_mentions_all(true) : out.add_mentioned_ids(account.value());
   }
@@ -118,6 +121,17 @@ void convert(const chat::Message& message, chat::AccountId viewer, v1::Message& 
   }
 }
 
+void convert(const chat::File& file, v1::File& out) {
+  out.set_id(file.id.value());
+  out.set_name(file.label.name);
+  out.set_media_type(file.label.media_type);
+  out.set_size_bytes(file.label.size_bytes);
+  out.set_width(file.label.width);
+  out.set_height(file.label.height);
+  out.set_preview_bytes(file.label.preview_bytes);
+  out.set_gone(file.is_gone());
+}
+
 void convert(const chat::ConversationRow& row, chat::AccountId viewer, v1::Conversation& out) {
   out.set_id(row.id.value());
   out.set_peer(row.peer_name);
@@ -150,6 +164,7 @@ void convert(const chat::Profile& profile, bool is_online, v1::Profile& out) {
   out.set_display_name(profile.display_name);
   out.set_about(profile.about);
   out.set_online(is_online);
+  out.set_picture_id(profile.picture.value());
   out.set_gone(!profile.is_alive);
 }
 
@@ -161,6 +176,7 @@ void convert(const chat::RoomView& view, v1::Room& out) {
   out.set_hides_past(view.room.hides_past);
   out.set_archived(view.room.is_archived);
   out.set_member_count(view.room.member_count);
+  out.set_picture_id(view.picture.value());
   if (!view.seat) {
     return;
   }
@@ -208,7 +224,7 @@ void convert(const chat::Event& event, chat::AccountId viewer, v1::WatchResponse
           changed.set_emoji(what.emoji);
         } else if constexpr (std::is_same_v<What, chat::RoomChanged>) {
           v1::RoomChanged& changed = *out.mutable_room_changed();
-          convert(chat::RoomView{.room = what.room}, *changed.mutable_room());
+          convert(chat::RoomView{.room = what.room, .picture = what.picture}, *changed.mutable_room());
           changed.set_change(static_cast<v1::MemberChange>(what.change));
           changed.set_actor(what.actor_name);
           add_ids(what.accounts, *changed.mutable_account_ids());

@@ -16,6 +16,7 @@ void set_time(google::protobuf::Timestamp& out, std::int64_t unix_ms);
 void convert(const chat::Account& account, v1::Account& out);
 // As `viewer` sees it: request_id is its author's alone.
 void convert(const chat::Message& message, chat::AccountId viewer, v1::Message& out);
+void convert(const chat::File& file, v1::File& out);
 void convert(const chat::ConversationRow& row, chat::AccountId viewer, v1::Conversation& out);
 void convert(const chat::UnreadRow& row, v1::UnreadCount& out);
 void convert(const chat::Hit& hit, chat::AccountId viewer, v1::Hit& out);

@@ -66,7 +66,9 @@ void write_formatted(const CallBasePtr& call, const std::string& request_id, cha
 }
 
 std::optional<chat::Origin> origin_if_understood(const CallBase& call) {
-  return may_use(call, chat::StateFormat::teams) ? std::optional(call.origin()) : std::nullopt;
+  chat::Origin origin = call.origin();
+  origin.format = given(may_use(call, chat::StateFormat::files), chat::StateFormat::files);
+  return given(may_use(call, chat::StateFormat::teams), std::move(origin));
 }
 
 }  // namespace parley::service

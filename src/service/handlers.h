@@ -70,6 +70,19 @@ void change_members(const CallPtr<v1::ChangeMembersRequest, v1::ChangeMembersRes
 void list_members(const CallPtr<v1::ListMembersRequest, v1::ListMembersResponse>& call);
 void mark_room_read(const CallPtr<v1::MarkRoomReadRequest, v1::MarkRoomReadResponse>& call);
 void mute_room(const CallPtr<v1::MuteRoomRequest, v1::MuteRoomResponse>& call);
+// files.cc
+void create_file(const CallPtr<v1::CreateFileRequest, v1::CreateFileResponse>& call);
+void get_file(const CallPtr<v1::GetFileRequest, v1::GetFileResponse>& call);
+void delete_file(const CallPtr<v1::DeleteFileRequest, v1::DeleteFileResponse>& call);
+void list_files(const CallPtr<v1::ListFilesRequest, v1::ListFilesResponse>& call);
+void list_uploads(const CallPtr<v1::ListUploadsRequest, v1::ListUploadsResponse>& call);
+void get_file_limits(const CallPtr<v1::GetFileLimitsRequest, v1::GetFileLimitsResponse>& call);
+void set_file_limits(const CallPtr<v1::SetFileLimitsRequest, v1::SetFileLimitsResponse>& call);
+void set_picture(const CallPtr<v1::SetPictureRequest, v1::SetPictureResponse>& call);
+// chunks.cc
+void write_file(const CallPtr<v1::WriteFileRequest, v1::WriteFileResponse>& call);
+void read_file(const CallPtr<v1::ReadFileRequest, v1::ReadFileResponse>& call);
+void verify_files(const CallPtr<v1::VerifyFilesRequest, v1::VerifyFilesResponse>& call);
 // watch.cc
 void watch(const std::shared_ptr<Stream>& stream, const v1::WatchRequest& request);
 // cluster.cc

@@ -1,4 +1,5 @@
 // SendMessage, ListMessages, ListConversations, MarkRead, DeleteMessages, GetUnreadCounts, SearchMessages.
+#include <algorithm>
 #include <memory>
 #include <span>
 #include <string>
@@ -45,24 +46,41 @@ void write_set(const CallPtr<Request, Response>& call) {
       });
 }
 
+base::Result<void> check_content(const v1::SendMessageRequest& request, const std::string& prefix) {
+  if (const auto& ids = request.file_ids(); !ids.empty()) {
+    const auto is_good = [&ids](std::uint64_t id) {
+      return id != 0 && check_id({}, id) && std::ranges::count(ids, id) == 1;
+    };
+    auto checked =
+        check_that(span_of(ids).size() <= base::kMaxFilesPerMessage && std::ranges::all_of(ids, is_good),
+                   prefix + "file_ids", "at most 10 ids of files, each once");
+    if (!checked || request.body().empty()) {
+      return checked;
+    }
+  }
+  return chat::check_body(request.body(), prefix + "body");
+}
+
 }  // namespace
 
 base::Result<chat::SendMessage> check_send(const v1::SendMessageRequest& request, const std::string& prefix) {
   const bool is_direct = request.room_id() == 0;
   auto recipient = is_direct ? chat::check_name(request.recipient(), prefix + "recipient") : std::string();
   const bool has_both = !is_direct && (!request.recipient().empty() || request.recipient_id() != 0);
-  if (auto error = first_error(recipient, chat::check_body(request.body(), prefix + "body"),
+  if (auto error = first_error(recipient, check_content(request, prefix),
                                check_that(!has_both, prefix + "recipient", "empty where there is a room_id"),
                                check_id(prefix + "recipient_id", request.recipient_id()),
                                check_id(prefix + "room_id", request.room_id()),
                                check_id(prefix + "reply_to", request.reply_to()))) {
     return std::unexpected(*std::move(error));
   }
-  return chat::SendMessage{.recipient = *std::move(recipient),
-                           .recipient_id = chat::AccountId(request.recipient_id()),
-                           .body = request.body(),
-                           .room = chat::RoomId(request.room_id()),
-                           .reply_to = chat::MessageId(request.reply_to())};
+  return chat::SendMessage{
+      .recipient = *std::move(recipient),
+      .recipient_id = chat::AccountId(request.recipient_id()),
+      .body = request.body(),
+      .room = chat::RoomId(request.room_id()),
+      .reply_to = chat::MessageId(request.reply_to()),
+      .files = std::vector<chat::FileId>(request.file_ids().begin(), request.file_ids().end())};
 }
 
 void send_message(const CallPtr<v1::SendMessageRequest, v1::SendMessageResponse>& call) {

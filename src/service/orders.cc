@@ -167,6 +167,26 @@ void tell_rest(const node::NodeStatus& status, std::uint32_t removed, v1::Remove
   response.set_may_fail(alive > majority ? alive - majority : 0);
 }
 
+// A node votes before it has all files: the one that goes must not take their last copies along.
+base::Result<void> check_files_stay(const blobs::Reports& reports, const node::NodeStatus& status,
+                                    base::NodeId leaving) {
+  std::size_t voters = 0;
+  std::size_t whole = 0;
+  for (const node::PeerView& node : status.nodes) {
+    if (const auto told = reports.find(node.id);
+        told != reports.end() && node.is_voter && node.id != leaving) {
+      ++voters;
+      whole += told->second && told->second->is_finished && told->second->lacking == 0 ? 1U : 0U;
+    }
+  }
+  if (voters == 0 || 2 * whole > voters) {
+    return {};
+  }
+  return std::unexpected(base::refused(base::Code::failed_precondition, "FILES_NOT_COPIED",
+                                       "Too few of the other nodes have all files yet. `parley cluster "
+                                       "verify` waits until they have; or use --force."));
+}
+
 }  // namespace
 
 void add_node(const CallPtr<v1::AddNodeRequest, v1::AddNodeResponse>& call) {
@@ -189,12 +209,29 @@ void add_node(const CallPtr<v1::AddNodeRequest, v1::AddNodeResponse>& call) {
 
 void remove_node(const CallPtr<v1::RemoveNodeRequest, v1::RemoveNodeResponse>& call) {
   const std::uint32_t id = call->request().node_id();
-  if (check_id(*call, id)) {
+  if (!check_id(*call, id)) {
+    return;
+  }
+  const auto remove = [call, id](const base::Result<blobs::Reports>& reports) {
+    if (const auto stay = reports ? check_files_stay(*reports, call->node().status(), base::NodeId(id))
+                                  : std::unexpected(reports.error());
+        !stay) {
+      call->fail(stay.error());
+      return;
+    }
     carry_out(call, node::RemoveNode{base::NodeId(id), call->request().force()},
               [call, id](const node::OrderOutcome& outcome, v1::RemoveNodeResponse& response) {
                 fill_position(outcome, response);
                 tell_rest(call->node().status(), id, response);
               });
+  };
+  const node::NodeStatus status = call->node().status();
+  const auto leaving = std::ranges::find(status.nodes, base::NodeId(id), &node::PeerView::id);
+  if (call->request().force() || !status.is_leader || leaving == status.nodes.end() || !leaving->healthy) {
+    remove({});
+  } else {
+    const auto now = std::chrono::steady_clock::now();
+    call->node().blobs().survey({}, now + (call->deadline() - now) / 3, remove);
   }
 }
 

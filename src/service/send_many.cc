@@ -162,9 +162,10 @@ void send_messages(const SendManyCall& call) {
     call->fail(base::request_too_large(size_bytes));
     return;
   }
-  const bool are_plain = std::ranges::all_of(messages, &chat::SendMessage::is_plain);
+  const chat::StateFormat format =
+      std::ranges::max_element(messages, {}, &chat::SendMessage::format)->format();
   const auto sending = std::make_shared<Sending>(call, std::move(messages));
-  with_format(call, are_plain ? chat::StateFormat::first : chat::StateFormat::teams, [call, sending] {
+  with_format(call, format, [call, sending] {
     find_writer(call,
                 {.known = [sending](const chat::Authority& author) { send_all(sending, author); },
                  .ended = [sending](const chat::SessionHash& session,

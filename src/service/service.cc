@@ -73,12 +73,13 @@ constexpr std::string_view kMessages = "parley.v1.MessageService";
 constexpr std::string_view kCluster = "parley.v1.ClusterService";
 constexpr std::string_view kAdmins = "parley.v1.AdminService";
 constexpr std::string_view kRooms = "parley.v1.RoomService";
+constexpr std::string_view kFiles = "parley.v1.FileService";
 
 template <auto Handler>
 constexpr Entry unary(std::string_view service, std::string_view name, bool is_write) {
   using Types = UnaryTypes<decltype(Handler)>;
   return {{service, name, MethodKind::unary, is_write, service == kCluster, false,
-           service == kAccounts || service == kAdmins},
+           service == kAccounts || service == kAdmins || name == "GetFileLimits"},
           &run_unary<typename Types::Request, typename Types::Response, Handler>,
           nullptr};
 }
@@ -140,6 +141,7 @@ constexpr std::array kEntries = {
     order<&transfer_leadership>("TransferLeadership"),
     stream<&backup>(kCluster, "Backup"),
     order<&verify_nodes>("VerifyNodes"),
+    order<&verify_files>("VerifyFiles"),
     unary<&set_registration>(kAdmins, "SetRegistration", kWrites),
     unary<&create_invitation>(kAdmins, "CreateInvitation", kWrites),
     unary<&create_reset_link>(kAdmins, "CreateResetLink", kWrites),
@@ -148,6 +150,7 @@ constexpr std::array kEntries = {
     unary<&list_people>(kAdmins, "ListPeople", kReads),
     unary<&set_standing>(kAdmins, "SetStanding", kWrites),
     unary<&list_audit_log>(kAdmins, "ListAuditLog", kReads),
+    unary<&set_file_limits>(kAdmins, "SetFileLimits", kWrites),
     unary<&create_room>(kRooms, "CreateRoom", kWrites),
     unary<&update_room>(kRooms, "UpdateRoom", kWrites),
     unary<&get_room>(kRooms, "GetRoom", kReads),
@@ -158,6 +161,15 @@ constexpr std::array kEntries = {
     unary<&list_members>(kRooms, "ListMembers", kReads),
     unary<&mark_room_read>(kRooms, "MarkRoomRead", kWrites),
     unary<&mute_room>(kRooms, "MuteRoom", kWrites),
+    unary<&create_file>(kFiles, "CreateFile", kWrites),
+    unary<&write_file>(kFiles, "WriteFile", kWrites),
+    unary<&get_file>(kFiles, "GetFile", kReads),
+    unary<&read_file>(kFiles, "ReadFile", kReads),
+    unary<&delete_file>(kFiles, "DeleteFile", kWrites),
+    unary<&list_files>(kFiles, "ListFiles", kReads),
+    unary<&list_uploads>(kFiles, "ListUploads", kReads),
+    unary<&get_file_limits>(kFiles, "GetFileLimits", kReads),
+    unary<&set_picture>(kFiles, "SetPicture", kWrites),
 };
 
 constexpr auto kInfos = [] {

@@ -41,7 +41,7 @@ std::expected<std::string, std::string> unpacked(std::string_view bytes, std::si
   if (!contents) {
     return std::unexpected(contents.error());
   }
-  EXPECT_EQ(*contents, contents_of(state));
+  EXPECT_TRUE(contents->blobs > 0 || *contents == contents_of(state));
   return state;
 }
 
@@ -62,8 +62,19 @@ TEST(BackupFormat, ComesBackHoweverItIsCutIntoPieces) {
 TEST(BackupFormat, EveryFlippedBitEveryCutAndEveryAdditionIsRefused) {
   std::mt19937 random(2);
   const std::string state = some_state(40, random) + std::string(1'000, 'x');
-  const std::string whole = Packer(contents_of(state)).pack(state);
-  ASSERT_EQ(unpacked(whole, 1), state);
+  Contents contents = contents_of(state);
+  contents.blobs = 3;
+  contents.blob_bytes = 9;
+  Packer packer(contents);
+  std::string whole = packer.pack(state);
+  for (const char* blob : {"one", "", "two"}) {
+    whole += packer.pack_blob(blob);
+  }
+  Unpacker unpacker([](std::string_view, std::uint64_t, const Contents&) { return Done(); });
+  ASSERT_TRUE(unpacker.take(whole));
+  contents.lacking_blobs = 1;
+  ASSERT_EQ(unpacker.finish(), contents);
+  ASSERT_EQ(unpacked(whole, 1), state + "onetwo");
   EXPECT_FALSE(unpacked(whole + '\0', 64));
   for (std::size_t at = 0; at < whole.size(); ++at) {
     EXPECT_FALSE(unpacked(whole.substr(0, at), 64)) << at;

@@ -282,6 +282,23 @@ void live_through_rooms(World& world, const User& owner, const User& other) {
               reader.people("c", {}) && index.follow(reader));
 }
 
+void live_through_files(World& world, const User& admin, const User& other) {
+  world.act<SetFileLimits>(admin, Origin{}, 9U);
+  const FileId file(world.act<CreateFile>(admin, FileLabel{"a", "", 1}).position.value());
+  for (const bool is_stored : {false, true}) {
+    EXPECT_TRUE(world.read().file(admin.id, file));
+    world.apply(NoteChunk{admin.authority(), file, ChunkNumber(1), 1, {}, is_stored});
+  }
+  world.act<SendMessage>(admin, other.name, other.id, "", RoomId(), MessageId(), std::vector{file});
+  EXPECT_TRUE(world.machine().take_news_of_blobs());
+  EXPECT_FALSE(world.machine().take_news_of_blobs());
+  Reader& reader = world.read();
+  EXPECT_TRUE(reader.file(other.id, file) && reader.messages_with_files(admin.id, {}) &&
+              reader.messages_with_files(admin.id, {other.name}) && reader.uploads(admin.id, {}) &&
+              reader.blobs(0));
+  world.act<DeleteFile>(admin, file);
+}
+
 // Everything that people, nodes and time do to a state, and every query; small limits, so that each is met.
 Asker live_through_everything(World& world) {
   const User ada = world.create("ada");
@@ -290,6 +307,7 @@ Asker live_through_everything(World& world) {
   const User zoe = world.create("zoe");
   live_through_access(world, ada, eve);
   live_through_rooms(world, ada, eve);
+  live_through_files(world, ada, eve);
   for (int i = 0; i < 20; ++i) {
     const MessageId id = world.send(ada, bob);
     (void)world.mark(bob, {id});
@@ -340,6 +358,8 @@ const std::map<std::string, const char*> kFromTheBeginning = {
     {"SELECT id, incarnation, peer_address, client_address, http_address FROM node ORDER BY id",
      "a row for each node"},
     {"SELECT id FROM account WHERE alive = 1 ORDER BY id LIMIT 1", "the oldest"},
+    {"SELECT expires_ms FROM file WHERE uses = 0 ORDER BY expires_ms", "the next to go"},
+    {"SELECT * FROM file WHERE uses = 0 ORDER BY expires_ms, id", "the same"},
     {"SELECT expires_ms FROM guess ORDER BY position", "the oldest"},
     {"DELETE FROM guess WHERE expires_ms <= ? AND position IN (SELECT position FROM guess ORDER BY position "
      "LIMIT ?)",

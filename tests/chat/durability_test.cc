@@ -308,7 +308,7 @@ TEST(Durability, ANewerFormatIsRefused) {
   {
     ASSERT_TRUE(StateMachine::open(options).has_value());
   }
-  SQLite::Database(options.path, SQLite::OPEN_READWRITE).exec("PRAGMA user_version = 3");
+  SQLite::Database(options.path, SQLite::OPEN_READWRITE).exec("PRAGMA user_version = 99");
   const auto opened = StateMachine::open(options);
   ASSERT_FALSE(opened.has_value());
   EXPECT_TRUE(opened.error().is_newer_format);

@@ -5,6 +5,7 @@
 #include <random>
 #include <set>
 
+#include "chat/search_index.h"
 #include "tests/chat/chat_world.h"
 
 namespace parley::chat {
@@ -26,9 +27,13 @@ class RoomLife {
       return;
     }
     Place& room = rooms_[pick(rooms_.size())];
-    constexpr std::array kActs = {&RoomLife::say,        &RoomLife::say, &RoomLife::change, &RoomLife::change,
-                                  &RoomLife::come_or_go, &RoomLife::add, &RoomLife::mark};
+    constexpr std::array kActs = {&RoomLife::say,    &RoomLife::say,        &RoomLife::change,
+                                  &RoomLife::change, &RoomLife::come_or_go, &RoomLife::add,
+                                  &RoomLife::mark,   &RoomLife::change,     &RoomLife::rename};
     (this->*kActs.at(pick(kActs.size())))(user, room);
+    if (pick(20) == 0) {
+      EXPECT_TRUE(index_.follow(world_.read()));
+    }
     if (pick(100) == 0) {
       world_.crash_and_open();
       world_.replay();
@@ -38,6 +43,7 @@ class RoomLife {
   void compare() {
     for (const testing::User& user : users_) {
       std::ranges::for_each(rooms_, [&](const Place& room) { compare(user, room); });
+      compare_found(user);
       std::vector<Position> wanted;  // of the rooms that it has not left since
       for (const Place& room : rooms_) {
         if (room.seats.contains(user.id)) {
@@ -60,7 +66,10 @@ class RoomLife {
     AccountId sender;
     AccountId mentioned;
     std::string body;  // empty: retracted
+    FileId file;
     Reactions reactions;
+    bool is_pinned = false;
+    bool operator==(const Said&) const = default;
   };
   struct Chair {
     MessageId since;
@@ -123,19 +132,30 @@ class RoomLife {
   }
   void say(const testing::User& user, Place& room) {
     const testing::User& named = users_[pick(users_.size())];
-    if (expect(world_.say(user, room.id, "@" + named.name,
-                          room.said.empty() ? MessageId() : room.said.back().id),
-               room.seats.contains(user.id))) {
-      tell(room, room.said.emplace_back(now(), user.id, named.id, "@" + named.name));
+    std::vector<FileId> files;
+    if (pick(4) == 0) {
+      expect(world_.act<CreateFile>(user, FileLabel{"empty"}), true);
+      files.emplace_back(decided_at_.value());
     }
+    const MessageId last = room.said.empty() ? MessageId() : room.said.back().id;
+    if (expect(world_.act<SendMessage>(user, "", AccountId(), "@" + named.name, room.id, last, files),
+               room.seats.contains(user.id))) {
+      tell(room, room.said.emplace_back(now(), user.id, named.id, "@" + named.name,
+                                        files.empty() ? FileId() : files.front()));
+    }
+  }
+  void rename(const testing::User& user, Place&) {
+    const std::string name = display_names_[user.id] = std::to_string(pick(3));
+    expect(world_.act<SetProfile>(user, FoldedName{name, name}), true);
   }
   void change(const testing::User& user, Place& room) {
     if (room.said.empty()) {
       return;
     }
     Said& said = room.said[pick(room.said.size())];
-    const auto how = static_cast<MessageChange>(1 + pick(4));
-    const std::string text = how == MessageChange::retract ? "" : std::to_string(pick(2));
+    const auto how = static_cast<MessageChange>(1 + pick(6));
+    const std::string text =
+        how == MessageChange::retract || how >= MessageChange::pin ? "" : std::to_string(pick(2));
     const bool may =
         how >= MessageChange::react || said.sender == user.id || (text.empty() && room.is_owner(user.id));
     if (!expect(world_.act<ChangeMessage>(user, said.id, how, text),
@@ -147,11 +167,14 @@ class RoomLife {
       said.reactions.emplace(text, user.id);
     } else if (how == MessageChange::unreact) {
       said.reactions.erase({text, user.id});
+    } else if (how >= MessageChange::pin) {
+      said.is_pinned = how == MessageChange::pin;
     } else {
+      said.is_pinned = said.is_pinned && !text.empty();
       said.body = text;
       said.reactions = text.empty() ? Reactions() : said.reactions;
     }
-    if (said.body != before.body || said.reactions != before.reactions) {
+    if (said != before) {
       tell(room, said);
     }
   }
@@ -187,6 +210,54 @@ class RoomLife {
     }
   }
 
+  // Of those that the user sees and that are not retracted, newest first.
+  std::vector<MessageId> said_to(const testing::User& user, auto is_wanted) const {
+    std::vector<MessageId> ids;
+    for (const Place& room : rooms_) {
+      for (const Said& said : room.said) {
+        if (room.shows(said, user.id) && !said.body.empty() && is_wanted(room, said)) {
+          ids.push_back(said.id);
+        }
+      }
+    }
+    std::ranges::sort(ids, std::greater());
+    return ids;
+  }
+  static std::vector<MessageId> in_all_pages(auto fetch, auto id_of) {
+    std::vector<MessageId> ids;
+    PageRequest wanted{.page_size = 3};
+    do {
+      const auto page = fetch(wanted).value();
+      std::ranges::transform(page.items, std::back_inserter(ids), id_of);
+      wanted.page_token = page.next_page_token;
+    } while (!wanted.page_token.empty());
+    return ids;
+  }
+  void compare_found(const testing::User& user) {
+    Reader& reader = world_.read();
+    ASSERT_EQ(index_.follow(reader), SearchIndex::Progress::complete);
+    for (const char* words : {"@ann", "@cy", "0", "1", "deleted"}) {
+      EXPECT_EQ(
+          in_all_pages(
+              [&](const auto& page) { return index_.find(reader, user.id, *parse_search(words, 0), page); },
+              [](const Hit& hit) { return hit.message.id; }),
+          said_to(user, [words](const Place&, const Said& said) { return said.body == words; }));
+    }
+    EXPECT_EQ(
+        in_all_pages([&](const auto& page) { return reader.messages_with_files(user.id, {.page = page}); },
+                     &Message::id),
+        said_to(user, [](const Place&, const Said& said) { return !said.file.is_none(); }));
+    EXPECT_EQ(reader.profiles({user.id})->front().display_name, display_names_[user.id]);
+    EXPECT_EQ(std::ranges::count(reader.people("1", {})->items, user.id, &Profile::account),
+              display_names_[user.id] == "1");
+    for (const Place& room : rooms_) {
+      for (const Said& said : room.said) {
+        const bool may_read = said.sender == user.id || (room.shows(said, user.id) && !said.body.empty());
+        EXPECT_EQ(reader.file(user.id, said.file).has_value(), may_read && !said.file.is_none());
+      }
+    }
+  }
+
   void compare(const testing::User& user, const Place& room) {
     const auto view = world_.read().room(user.id, room.id, {});
     const auto page = world_.read().messages(user.id, {.conversation = room.id, .page = {.page_size = 500}});
@@ -216,9 +287,14 @@ class RoomLife {
     EXPECT_EQ(shown, wanted);
     EXPECT_EQ(std::pair(view->unread_count, view->mention_count), counts);
     EXPECT_EQ(view->room.member_count, room.seats.size());
+    EXPECT_EQ(
+        world_.ids(user, {.conversation = room.id, .newest_first = true, .pinned_only = true}),
+        said_to(user, [&room](const Place& in, const Said& said) { return &in == &room && said.is_pinned; }));
   }
 
   testing::World world_;
+  SearchIndex index_{""};
+  std::map<AccountId, std::string> display_names_;
   std::mt19937_64 random_;
   std::vector<testing::User> users_;
   std::vector<Place> rooms_;

@@ -90,6 +90,17 @@ class Rooms : public ::testing::Test {
   std::optional<SearchIndex> index_{file_};
 };
 
+TEST_F(Rooms, ASearchGetsPastWhatOthersSaidAndTakesNoMarkForAWord) {
+  say(ann_, "plan one");
+  for (int i = 0; i < 400; ++i) {
+    world_.send(ann_, admin_, "secret plan");
+  }
+  say(ann_, "plan two");
+  EXPECT_EQ(search(bob_, "plan"), (Texts{"plan two", "plan one"}));
+  EXPECT_EQ(index_->find(world_.read(), bob_.id, *parse_search("secret", 0), {})->next_page_token, "");
+  EXPECT_EQ(search(bob_, "_c" + std::to_string(room_.value())), Texts());
+}
+
 TEST_F(Rooms, OnlyOwnersCallEverybodyAndOneIsAlwaysLeft) {
   say(bob_, "@all");
   say(ann_, "@ALL and @b.o-b");

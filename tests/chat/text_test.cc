@@ -210,6 +210,13 @@ std::vector<Command> one_of_each() {
       ChangeMessage{key, who, MessageId(3), MessageChange::react, "👍"},
       SetProfile{key, who, FoldedName{}, "about"},
       SendMessage{key, who, {}, {}, "body", RoomId(4), MessageId(3)},
+      CreateFile{key, who, {"a.png", "image/png", 9, 8, 7, 6}},
+      NoteChunk{who, FileId(6), ChunkNumber(2), 9, {{1, 2}}, true},
+      DeleteFile{key, who, FileId(6)},
+      SetPicture{key, who, RoomId(4), FileId(6)},
+      SetFileLimits{key, {}, from, 0, {}, 7},
+      SendMessage{key, who, "bob", {}, "", {}, {}, {FileId(7), FileId(6)}},
+      LogOut{key, who, Origin{.format = StateFormat::files}},
   };
 }
 
@@ -223,11 +230,14 @@ TEST(Codec, ThereAndBack) {
 
 // A field that changed its place would come back all the same, and old logs would mean something else.
 TEST(Codec, BytesAndDigestsStayForEver) {
-  std::string all;
+  std::string before_files;
+  std::string of_files;
   for (const Command& command : one_of_each()) {
-    all += encode(command) + std::to_string(content_digest(command));
+    (format_of(command) < StateFormat::files ? before_files : of_files) +=
+        encode(command) + std::to_string(content_digest(command));
   }
-  EXPECT_EQ(base::crc32c(all), 1418005679U);
+  EXPECT_EQ(base::crc32c(before_files), 1418005679U);
+  EXPECT_EQ(base::crc32c(of_files), 3906621885U);
 }
 
 TEST(Codec, WhatIsNotUnderstoodIsNotGuessed) {

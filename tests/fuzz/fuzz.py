@@ -32,7 +32,8 @@ def first_inputs() -> dict[str, list[bytes]]:
     head = b"POST " + SEND + b" HTTP/1.1\r\nHost: a.example:80\r\nOrigin: https://[::1]:1\r\nContent-Type: application/json\r\n"
     head += b"X-Forwarded-For: 192.0.2.1:5, [::2]\r\nUser-Agent: a/1 (linux)\r\n"
     return {
-        "http": [head + b"Connect-Timeout-Ms: 5\r\nContent-Length: 2\r\n\r\n{}", head + b"Transfer-Encoding: chunked\r\n\r\n2\r\n{}\r\n0\r\n\r\n"],
+        "http": [head + b"Connect-Timeout-Ms: 5\r\nContent-Length: 2\r\n\r\n{}", head + b"Transfer-Encoding: chunked\r\n\r\n2\r\n{}\r\n0\r\n\r\n",
+                 b"POST /files/7/a?ticket=" + b"ab" * 50 + b"&download HTTP/1.1\r\nHost: a\r\nRange: bytes=5-90\r\nContent-Length: 5\r\n\r\na.txt"],
         "connect": [SEND + b"\napplication/json\n" + JSON, SEND + b's\napplication/json\n{"messages":[' + JSON + b"]}",
                     SEND + b"\napplication/grpc\n\0\0\0\0\3\n\1a", b"/parley.v1.MessageService/Watch\napplication/connect+json\n\0\0\0\0\2{}"],
         "peer_frame": [b"\n\x0f\n\x0d\x12\x0b\x08\x02\x1112345678", b"\n\x1e\x12\x1c\n\x0b\x08\x01\x1112345678\x12\x0b\x08\x02\x1112345678\x18\x01"],
@@ -41,7 +42,7 @@ def first_inputs() -> dict[str, list[bytes]]:
         "log": [log],
         "command": [log[at:at + 2 + log[at + 1]] for at in range(len(log) - 1) if log[at] & 7 == 2],
         "snapshot": [subprocess.run(["zstd", "-d"], input=backup, capture_output=True, check=True).stdout],
-        "backup": [backup],
+        "backup": [path.read_bytes() for path in sorted(ROOT.glob("tests/released/*.backup"))],
         "config": [b"insecure = true\n" + line for line in re.findall(rb"^#(\w.*)", (ROOT / "packaging/parleyd.toml").read_bytes(), re.MULTILINE)],
         "page_token": [b"A" * 32],
         "text": ['@ann `a` from: b in:"Küche 会" before:2026-12-24 wor*'.encode(), "👍".encode()],

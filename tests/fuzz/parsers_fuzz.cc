@@ -23,12 +23,15 @@
 #include "chat/validate.h"
 #include "gateway/client_address.h"
 #include "gateway/dialect.h"
+#include "gateway/file_headers.h"
 #include "gateway/frame_wire.h"
 #include "gateway/http2_connection.h"
 #include "gateway/origins.h"
 #include "gateway/request_reader.h"
 #include "node/peer_codec.h"
 #include "parleyd/options.h"
+#include "service/file_links.h"
+#include "service/media_types.h"
 #include "service/origin.h"
 #include "wal/record.h"
 
@@ -58,6 +61,20 @@ void read_call(const gateway::Request& request) {
   }
 }
 
+// Its body stands in for a file's name and type.
+void read_download(const gateway::Request& request) {
+  const auto asked = gateway::file_asked(request);
+  base::ensure(!service::open_ticket(asked.ticket, asked.id, {}, 0), "no ticket is made up");
+  const auto head =
+      gateway::file_head(asked, {request.body, service::media_type_of(request.body, request.body), 1'000});
+  base::ensure(head.offset_bytes <= 1'000 && head.response.length_bytes() <= 1'000 - head.offset_bytes,
+               "a range lies in its file");
+  for (const auto& [name, value] : head.response.headers) {
+    base::ensure(std::ranges::all_of(value, [](char c) { return c >= ' ' && c <= '~'; }),
+                 "a name stays in its header");
+  }
+}
+
 void http(std::string_view bytes) {
   gateway::RequestReader reader({.max_header_bytes = 1'024, .max_body_bytes = 1'024});
   gateway::RequestReader::Progress progress;
@@ -73,7 +90,7 @@ void http(std::string_view bytes) {
     const std::array proxies = {*base::IpNetwork::parse("::/0")};
     std::ignore =
         service::origin_of(gateway::client_address("::1", *request, proxies), request->header("user-agent"));
-    read_call(*request);
+    request->path.starts_with(gateway::kFilesPrefix) ? read_download(*request) : read_call(*request);
   }
 }
 
@@ -181,7 +198,9 @@ void snapshot(std::string_view bytes) { std::ignore = chat::inspect_state({.path
 void backup_file(std::string_view bytes) {
   backup::Unpacker unpacker(
       [](std::string_view state, std::uint64_t offset_bytes, const backup::Contents& contents) {
-        base::ensure(offset_bytes + state.size() <= contents.state_bytes, "no more comes than was said");
+        base::ensure(offset_bytes + state.size() <= contents.state_bytes ||
+                         offset_bytes + state.size() - contents.state_bytes <= contents.blob_bytes,
+                     "no more comes than was said");
         std::ignore = backup::describe(contents);
         return backup::Done();
       });
@@ -214,6 +233,10 @@ void text(std::string_view bytes) {
   std::ignore = chat::check_emoji(bytes);
   std::ignore = chat::mentions_in(bytes);
   base::ensure(!chat::words_of(bytes).contains('"'), "words stay inside their quotes");
+  const auto file = chat::check_file_name(bytes);
+  base::ensure(
+      !file || chat::well_formed(chat::CreateFile{{.id = {{1}}}, {chat::AccountId(1), {{1}}}, {*file}}),
+      "the log takes every file's name");
   for (const auto& name : {chat::check_room_name(bytes), chat::check_display_name(bytes)}) {
     base::ensure(
         !name || chat::well_formed(chat::SetProfile{{.id = {{1}}}, {chat::AccountId(1), {{1}}}, *name}),

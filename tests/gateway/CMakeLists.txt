@@ -3,7 +3,7 @@ target_include_directories(parley_http_connection PUBLIC ${PROJECT_SOURCE_DIR})
 target_link_libraries(parley_http_connection PUBLIC parley_options)
 
 parley_test(gateway_test
-  SOURCES connect_test.cc early_resets_test.cc in_front_test.cc limits_test.cc origins_test.cc page_test.cc streams_test.cc unread_answers_test.cc
+  SOURCES connect_test.cc downloads_test.cc early_resets_test.cc in_front_test.cc limits_test.cc origins_test.cc page_test.cc streams_test.cc unread_answers_test.cc
   DEPENDS parley_gateway parley_test_service parley_http_connection)
 parley_test(gateway_grpc_test
   SOURCES admin_socket_test.cc grpc_test.cc health_test.cc

@@ -301,6 +301,7 @@ class LonelyNode : public node::ChatNode {
   void set_api_handler(std::weak_ptr<node::ApiHandler>) override {}
   void change_cluster(node::ClusterOrder, node::Deadline, node::OrderCallback) override {}
   void back_up(std::shared_ptr<node::BackupSink>) override {}
+  [[nodiscard]] node::BlobDesk& blobs() override { std::abort(); }
   [[nodiscard]] node::NodeStatus status() const override {
     node::NodeStatus status;
     status.trouble = "the disk is \"full\"";

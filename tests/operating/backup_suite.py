@@ -1,5 +1,6 @@
 #!/usr/bin/env python3
 """Backups of real nodes, what is restored from them, and a person's export."""
+import base64
 import contextlib
 import html
 import json
@@ -9,7 +10,7 @@ import sqlite3
 import subprocess
 import unittest
 
-from ground import BUILD, PATIENCE_S, ROOT, Ground, begin, end, inbox, register, send, talking, wait_until, write
+from ground import BUILD, PASSWORD, PATIENCE_S, ROOT, Ground, begin, end, inbox, register, send, talking, wait_until, write
 
 
 class Backup(Ground):
@@ -86,6 +87,17 @@ class Backup(Ground):
         cluster.start()
         self.parley("--servers", f"127.0.0.1:{cluster.client[1]}", "login", "ann")
         self.assertIn("kept for ever", self.parley("inbox"))
+
+    def test_one_of_format_2_has_its_file_also_after_a_recovery(self) -> None:
+        cluster = self.cluster(1)
+        for way in (("--restore", ROOT / "tests/released/format-2.backup"), ("--recover-alone",)):
+            self.command(BUILD / "parleyd", "--id", 1, "--data", "n1", *way)
+            cluster.start()
+            token = cluster.call("AccountService/LogIn", name="ann", password=PASSWORD)["token"]
+            self.assertEqual(base64.b64decode(cluster.call("FileService/ReadFile", token, fileId=5)["data"]), b"a file of format 2\n")
+            mark = "of-cluster-" + cluster.call("ClusterService/GetStatus", token)["clusterId"]
+            wait_until(lambda: [path.name for path in self.folder.glob("n1/blobs/of-*")] == [mark], "the blobs are this cluster's alone")
+            cluster.stop()
 
     def test_an_export_has_all_of_ones_own_and_text_stays_text(self) -> None:
         cluster = self.cluster(1)

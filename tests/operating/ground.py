@@ -9,6 +9,7 @@ import sys
 import tempfile
 import threading
 import time
+import tomllib
 import unittest
 import uuid
 from collections.abc import Callable, Iterator
@@ -113,6 +114,10 @@ def begin(cluster: Cluster, node: int) -> None:
     wait_until(lambda: cluster.is_ready(node), f"node {node} is ready")
 
 
+def memory_mib(pid: int, kind: str = "VmHWM") -> int:
+    return int(Path(f"/proc/{pid}/status").read_text().split(f"{kind}:")[1].split()[0]) >> 10
+
+
 def logged(cluster: Cluster, node: int, words: str) -> None:
     try:
         wait_until(lambda: words in cluster.log_file(node).read_text(), f"node {node} logs: {words}", 30)
@@ -168,10 +173,15 @@ class Team(Ground):
         super().setUp()
         self.nodes = self.cluster(3)
 
-    def by(self, who: str, *words: object, code: int = 0, password: str = PASSWORD) -> str:
+    def as_person(self, who: str) -> list[str]:
         servers = ",".join(f"127.0.0.1:{port}" for port in self.nodes.client.values())
-        return self.command(BUILD / "parley", "--password-stdin", "--servers", servers, "--timeout", 60, "--profile", who, *words,
-                            code=code, stdin=password + "\n")
+        return [str(BUILD / "parley"), "--password-stdin", "--servers", servers, "--timeout", "60", "--profile", who]
+
+    def by(self, who: str, *words: object, code: int = 0, password: str = PASSWORD) -> str:
+        return self.command(*self.as_person(who), *words, code=code, stdin=password + "\n")
+
+    def token(self, who: str) -> str:
+        return str(tomllib.loads((self.folder / f"parley/{who}.toml").read_text())["token"])
 
     def rows(self, who: str, *words: object) -> list[Any]:
         return [json.loads(line) for line in self.by(who, "--json", *words).splitlines()]

@@ -1,4 +1,5 @@
-// A team's day: rooms, profiles, changed messages, search. Each write is asked twice, as after a lost reply.
+// A team's day: rooms, profiles, changed messages, search, files. Each write is asked twice, as after a lost
+// reply.
 #include <fmt/format.h>
 #include <google/protobuf/text_format.h>
 
@@ -61,6 +62,32 @@ class Team {
     ask(bob_, "UpdateRoom", R"(room_id: $room name: "Old $prefix" by_invitation: false archived: true)");
     ask(ann_, "LeaveRoom", "room_id: $room");
   }
+  void upload() {
+    ask(ann_, "CreateFile", R"(name: "a" size_bytes: 25000001)", "FILE_TOO_LARGE");
+    words_["$file"] = ask(ann_, "CreateFile", R"(name: "plans/Küche.PNG" size_bytes: 5 preview_bytes: 2)");
+    ask(bob_, "WriteFile", R"(file_id: $file data: "whole")", "FILE_NOT_FOUND");
+    ask(ann_, "WriteFile", R"(file_id: $file data: "hole" offset_bytes: 1)", "INVALID_CHUNK");
+    ask(ann_, "WriteFile", R"(file_id: $file data: "whole")");
+    ask(ann_, "SendMessage", R"(recipient: "$prefixteam.bob" file_ids: $file)", "FILE_INCOMPLETE");
+  }
+  void share() {
+    ask(ann_, "GetFile", "file_id: $file", "name: .Küche.PNG.*image/png.* 2 . written_bytes: 5");
+    ask(ann_, "WriteFile", R"(file_id: $file data: "pv" preview: true)");
+    ask(bob_, "ReadFile", "file_id: $file", "FILE_NOT_FOUND");
+    ask(ann_, "SendMessage", R"(recipient: "$prefixteam.bob" file_ids: [$file, $file])", "INVALID_VALUE");
+    ask(ann_, "SendMessage", R"(recipient: "$prefixteam.bob" file_ids: $file)");
+    ask(bob_, "ReadFile", "file_id: $file offset_bytes: 1", "data: .hole. ");
+    ask(bob_, "ReadFile", "file_id: $file preview: true", "data: .pv. ");
+    ask(bob_, "ReadFile", "file_id: $file offset_bytes: 18446744073709551615", "^as_of");
+    ask(bob_, "SearchMessages", R"(query: "kuche.png")", "files . id: $file ");
+    ask(ann_, "SetPicture", "file_id: $file");
+    ask(bob_, "FindPeople", R"(query: "$prefixteam.ann")", "picture_id: $file");
+    ask(ann_, "ListUploads", "", "^files . id: $file ");
+    ask(ann_, "GetFileLimits", "", "account_used_bytes: 4096 ");
+    ask(bob_, "SetFileLimits", "file_bytes: 1", "NOT_ADMIN");
+    ask(ann_, "DeleteFile", "file_id: $file");
+    ask(bob_, "ListFiles", R"(peer: "$prefixteam.ann")", "files . id: $file gone: true");
+  }
   void move_out() {
     ask(bob_, "SendMessage", R"(room_id: $room body: "anybody?")", "ROOM_ARCHIVED");
     ask(ann_, "ListMessages", "conversation_id: $room", "NOT_IN_ROOM");
@@ -92,7 +119,8 @@ class Team {
                   const std::string& expected = "position: ") {
     const auto request = make(method + "Request");
     const auto response = make(method + "Response");
-    const auto* const position = response->GetDescriptor()->FindFieldByName("position");
+    const auto* const position =
+        method == "WriteFile" ? nullptr : response->GetDescriptor()->FindFieldByName("position");
     const std::string id = position != nullptr ? fmt::format(R"( request_id: "{}")", ids_.make()) : "";
     EXPECT_TRUE(google::protobuf::TextFormat::ParseFromString(filled(fields) + id, request.get())) << fields;
     const auto answer = [&] {
@@ -127,8 +155,15 @@ Case team_case(const World& world, const std::string& prefix) {
   return {"Team",
           {{"move in", [team] { team->move_in(); }},
            {"talk", [team] { team->talk(); }},
-           {"look back", [team] { team->look_back(); }},
-           {"move out", [team] { team->move_out(); }}}};
+           {"look back and upload",
+            [team] {
+              team->look_back();
+              team->upload();
+            }},
+           {"share and move out", [team] {
+              team->share();
+              team->move_out();
+            }}}};
 }
 
 }  // namespace parley::testing

@@ -19,6 +19,18 @@ NAMES = ("ada", "bob", "cy.d-e_f", "gone")
 TEXTS = ("first", "zwei Zeilen\nund Umlaute äöü", "שלום עולם", "👩‍👩‍👧‍👦 family", "x" * 16384)
 
 
+def talk_in_a_room(cluster, ada, bob):
+    room = cluster.call("RoomService/CreateRoom", ada, name="Küche", topic="Lunch")["roomId"]
+    cluster.call("RoomService/JoinRoom", bob, roomId=room)
+    cluster.call("AccountService/SetProfile", bob, displayName="Björn", about="Sales")
+    first = cluster.call("MessageService/SendMessage", ada, roomId=room, body="@bob lunch at one?")["position"]
+    cluster.call("MessageService/SendMessage", bob, roomId=room, body="gladly", replyTo=first)
+    cluster.call("MessageService/EditMessage", ada, messageId=first, body="@bob lunch at two?")
+    cluster.call("MessageService/React", bob, messageId=first, emoji="👍")
+    cluster.call("MessageService/PinMessage", bob, messageId=first)
+    cluster.call("AdminService/SetRegistration", ada, registration="REGISTRATION_INVITATION")
+
+
 def talk(cluster):
     """Something of every kind that a node keeps. The tokens and passwords of these people."""
     passwords = {name: f"password of {name}" for name in NAMES}
@@ -45,6 +57,7 @@ def talk(cluster):
     ended = cluster.call("AccountService/LogIn", name="ada", password=passwords["ada"])["token"]
     cluster.call("AccountService/LogOut", ended)
     tokens["logged out"] = ended
+    talk_in_a_room(cluster, tokens["ada"], tokens["bob"])
     return tokens, passwords
 
 

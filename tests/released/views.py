@@ -1,4 +1,5 @@
 """What the API answers to one account: recorded with the data of a release, and compared by those after it."""
+from nodes import wait_until
 
 
 def views(cluster, node, token):
@@ -6,12 +7,20 @@ def views(cluster, node, token):
         answer = cluster.call(method, token, node, **fields)
         return {key: value for key, value in answer.items() if key != "asOf"}
 
+    def found():
+        answer = page("MessageService/SearchMessages", query="lunch")
+        return not answer["incomplete"] and answer
+
     return {
         "accounts": page("AccountService/ListAccounts"),
         "conversations": page("MessageService/ListConversations"),
         "unread": page("MessageService/GetUnreadCounts"),
         "inbox": page("MessageService/ListMessages", pageSize=500),
         "with bob": list(cluster.pages("MessageService/ListMessages", "messages", token, node, peer="bob", pageSize=7)),
+        "rooms": page("RoomService/ListRooms"),
+        "people": page("AccountService/FindPeople"),
+        "registration": page("AccountService/GetRegistration"),
+        "found": wait_until(found, "the index is complete"),
     }
 
 

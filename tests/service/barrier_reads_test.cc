@@ -52,6 +52,7 @@ class SteppedNode final : public node::ChatNode {
   void set_api_handler(std::weak_ptr<node::ApiHandler>) override {}
   void change_cluster(node::ClusterOrder, node::Deadline, node::OrderCallback) override {}
   void back_up(std::shared_ptr<node::BackupSink>) override {}
+  [[nodiscard]] node::BlobDesk& blobs() override { std::abort(); }
   [[nodiscard]] node::NodeStatus status() const override { return {}; }
   [[nodiscard]] std::optional<chat::TokenKey> token_key() const override { return std::nullopt; }
   [[nodiscard]] std::int64_t server_time_unix_ms() const override { return 0; }

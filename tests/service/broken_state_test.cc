@@ -52,6 +52,7 @@ class BrokenNode : public node::ChatNode {
     done(node::OrderRefused{node::OrderRefusal::not_leader});
   }
   void back_up(std::shared_ptr<node::BackupSink>) override {}
+  [[nodiscard]] node::BlobDesk& blobs() override { return leader_.blobs(); }
   [[nodiscard]] node::NodeStatus status() const override { return leader_.status(); }
   [[nodiscard]] std::optional<chat::TokenKey> token_key() const override { return leader_.token_key(); }
   [[nodiscard]] std::int64_t server_time_unix_ms() const override { return leader_.server_time_unix_ms(); }

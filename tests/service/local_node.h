@@ -14,6 +14,7 @@
 
 #include "chat/state_machine.h"
 #include "node/chat_node.h"
+#include "tests/service/memory_blobs.h"
 
 namespace parley::test {
 
@@ -35,6 +36,7 @@ class LocalNode : public node::ChatNode {
   // As answer_orders() says; not_leader before.
   void change_cluster(node::ClusterOrder order, node::Deadline deadline, node::OrderCallback done) override;
   void back_up(std::shared_ptr<node::BackupSink>) override {}
+  [[nodiscard]] MemoryBlobs& blobs() override { return blobs_; }
   [[nodiscard]] node::NodeStatus status() const override;
   [[nodiscard]] std::optional<chat::TokenKey> token_key() const override;
   [[nodiscard]] std::int64_t server_time_unix_ms() const override;
@@ -78,6 +80,7 @@ class LocalNode : public node::ChatNode {
   [[nodiscard]] std::unique_ptr<chat::Reader> take_reader();
 
   const std::string state_path_;
+  MemoryBlobs blobs_;
   mutable std::recursive_mutex mutex_;
   std::unique_ptr<chat::StateMachine> state_;
   std::vector<std::unique_ptr<chat::Reader>> free_readers_;

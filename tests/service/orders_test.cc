@@ -230,5 +230,27 @@ TEST_F(Orders, TheStatusNeedsNoTokenThere) {
   EXPECT_FALSE(order<v1::GetStatusResponse>(*api_.service, v1::GetStatusRequest(), false));
 }
 
+TEST_F(Orders, NoNodeGoesWithFilesThatTheOthersLack) {
+  const auto remove = [this](bool is_running, std::optional<blobs::Report> staying, bool force = false) {
+    api_.node.adjust_status([is_running](node::NodeStatus& status) {
+      status.nodes = {{.id = base::NodeId(1)}, {.id = base::NodeId(2), .healthy = is_running}};
+    });
+    api_.node.blobs().reports = {{base::NodeId(1), staying}, {base::NodeId(2), {}}};
+    auto request = request_for<v1::RemoveNodeRequest>(2);
+    request.set_force(force);
+    const auto answer = order<v1::RemoveNodeResponse>(*api_.service, request);
+    return answer ? "ok" : answer.error().reason;
+  };
+  const blobs::Report whole{.is_finished = true};
+  const blobs::Report lacking{.is_finished = true, .lacking = 1};
+  EXPECT_EQ(remove(true, {}), "FILES_NOT_COPIED");
+  EXPECT_EQ(remove(true, blobs::Report()), "FILES_NOT_COPIED");
+  EXPECT_EQ(remove(true, lacking), "FILES_NOT_COPIED");
+  EXPECT_TRUE(taken_.empty());
+  EXPECT_EQ(remove(true, whole), "ok");
+  EXPECT_EQ(remove(true, {}, true), "ok");
+  EXPECT_EQ(remove(false, {}), "ok");
+}
+
 }  // namespace
 }  // namespace parley::test

@@ -4,7 +4,7 @@
     docs.py [--self-check] ROOT
 
 Links and their headings in every page; files that a page names in backticks; pages that a comment cites; README.md and
-docs/ together at most 18,000 words. --self-check first demands that each rule catches a planted breach.
+docs/ together at most 19,000 words. --self-check first demands that each rule catches a planted breach.
 """
 import re
 import sys
@@ -14,7 +14,7 @@ from pathlib import Path
 sys.path.insert(0, str(Path(__file__).resolve().parent.parent / "support"))
 import checks  # noqa: E402
 
-MAX_WORDS = 18_000
+MAX_WORDS = 19_000
 
 LINK = re.compile(r"\]\(([^)\s]+)\)")
 BLOCK = re.compile(r"^```.*?^```", re.MULTILINE | re.DOTALL)

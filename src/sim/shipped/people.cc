@@ -103,7 +103,7 @@ chat::Command People::draw_chore(Person& person) {
   const std::string text = fmt::format("@{} chore {}", name_of(other.number), requests_);
   const auto change = static_cast<chat::MessageChange>(1 + rng_.below(6));
   const bool has_text = change != chat::MessageChange::retract && change < chat::MessageChange::pin;
-  switch (rng_.below(room_.is_none() ? 4 : 14)) {
+  switch (rng_.below(room_.is_none() ? 4 : 20)) {
     case 0:
       return chat::MakeLink{request, self, {}, chat::hash_of_code(text)};
     case 1:
@@ -128,14 +128,42 @@ chat::Command People::draw_chore(Person& person) {
     case 9:
     case 10:
       return chat::ChangeMessage{request, self, said_in_room_, change, has_text ? text : ""};
-    default:
+    case 11:
+    case 12:
+    case 13:
       return chat::SendMessage{request, self, {}, {}, text, room_, said_in_room_};
+    default:
+      return draw_file_chore(person, request);
+  }
+}
+
+// What the state knows of files; their bytes have a simulation of their own (tests/blobs).
+chat::Command People::draw_file_chore(Person& person, const chat::RequestKey& request) {
+  const chat::Authority self{person.account, person.session};
+  if (person.file.is_none()) {
+    person.chunk_notes = 0;
+    return chat::CreateFile{request, self, {"chore.png", "image/png", 1}};
+  }
+  if (person.chunk_notes < 2) {
+    return chat::NoteChunk{self, person.file, chat::ChunkNumber(1), 1, {}, ++person.chunk_notes == 2};
+  }
+  switch (rng_.below(4)) {
+    case 0:
+      return chat::DeleteFile{request, self, std::exchange(person.file, {})};
+    case 1:
+      return chat::SetPicture{request, self, rng_.coin() ? room_ : chat::RoomId(), person.file};
+    default:
+      return chat::SendMessage{.request = request,
+                               .authority = self,
+                               .body = fmt::format("file {}", requests_),
+                               .room = room_,
+                               .files = {person.file}};
   }
 }
 
 void People::on_chore(Person& person, const chat::CommandResult& result) {
   const std::pair answer(result.verdict, result.position);
-  if (chat::is_final(result.verdict) &&
+  if (chat::is_final(result.verdict) && chat::request_key(person.command) != nullptr &&
       std::exchange(person.lost_answer, answer).value_or(answer) != answer) {
     world_.history.report(fmt::format("a chore of {} is decided twice", name_of(person.number)));
   }
@@ -145,6 +173,9 @@ void People::on_chore(Person& person, const chat::CommandResult& result) {
   }
   if (result.verdict == chat::Verdict::done && std::holds_alternative<chat::CreateRoom>(person.command)) {
     room_ = chat::RoomId(result.position.value());
+  }
+  if (result.verdict == chat::Verdict::done && std::holds_alternative<chat::CreateFile>(person.command)) {
+    person.file = chat::FileId(result.position.value());
   }
   said_in_room_ = std::max(said_in_room_, result.message.id);
   done(person);
@@ -223,17 +254,41 @@ void People::on_result(Person& person, const chat::CommandResult& result) {
 }
 
 void People::read(Person& person, ShippedNode& node) {
-  node.read(kLimit,
-            [this, &person, attempt = person.attempt](base::Result<chat::Reader*> reader, const node::AsOf&) {
-              if (attempt != person.attempt) {
-                return;
-              }
-              if (!reader) {
-                retry(person);
-                return;
-              }
-              on_read(person, **reader);
-            });
+  node.read(kLimit, [this, &person, &node, attempt = person.attempt](base::Result<chat::Reader*> reader,
+                                                                     const node::AsOf&) {
+    if (attempt != person.attempt) {
+      return;
+    }
+    if (!reader) {
+      retry(person);
+      return;
+    }
+    if (!room_.is_none()) {
+      search(person, indexes_.try_emplace(&node, "").first->second, **reader);
+    }
+    on_read(person, **reader);
+  });
+}
+
+// The room's newest messages are found by their words as they are now.
+void People::search(const Person& person, chat::SearchIndex& index, chat::Reader& reader) {
+  auto progress = index.follow(reader);
+  while (progress == chat::SearchIndex::Progress::behind) {
+    progress = index.follow(reader);
+  }
+  const auto page = reader.messages(person.account,
+                                    {.conversation = room_, .newest_first = true, .page = {.page_size = 3}});
+  if (!progress || !page) {
+    return;
+  }
+  for (const chat::Message& message : page->items) {
+    const auto hits = index.find(reader, person.account, *chat::parse_search(message.body, 0), {});
+    const bool is_retracted = message.details && message.details->is_retracted;
+    if (hits && std::ranges::count(hits->items, message, &chat::Hit::message) != (is_retracted ? 0 : 1)) {
+      world_.history.report(fmt::format("{}'s search is wrong about the message {}", name_of(person.number),
+                                        message.id.value()));
+    }
+  }
 }
 
 // The newest message that was acknowledged to the reader is there, or a newer one.

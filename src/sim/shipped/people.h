@@ -5,12 +5,14 @@
 
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
 #include <vector>
 
 #include "chat/command.h"
+#include "chat/search_index.h"
 #include "sim/shipped/node.h"
 
 namespace parley::sim {
@@ -51,6 +53,8 @@ class People {
     std::string body;            // of the message that it sends; empty: it reads, or makes its account
     base::Position begun;
     bool has_chore = false;
+    chat::FileId file;                                                    // its last
+    int chunk_notes = 0;                                                  // of that
     std::optional<std::pair<chat::Verdict, base::Position>> lost_answer;  // to the chore
   };
 
@@ -62,8 +66,10 @@ class People {
   void write(Person& person, ShippedNode& node);
   void read(Person& person, ShippedNode& node);
   void on_read(Person& person, chat::Reader& reader);
+  void search(const Person& person, chat::SearchIndex& index, chat::Reader& reader);
   void on_result(Person& person, const chat::CommandResult& result);
   [[nodiscard]] chat::Command draw_chore(Person& person);
+  [[nodiscard]] chat::Command draw_file_chore(Person& person, const chat::RequestKey& request);
   void on_chore(Person& person, const chat::CommandResult& result);
   [[nodiscard]] chat::RequestKey new_request();
   [[nodiscard]] static std::string name_of(std::size_t number) { return "person-" + std::to_string(number); }
@@ -72,6 +78,7 @@ class People {
   std::vector<ShippedNode*> asked_;
   Rng rng_;
   std::vector<Person> people_;
+  std::map<const ShippedNode*, chat::SearchIndex> indexes_;  // each outlives its node's crashes and states
   chat::RoomId room_;
   chat::MessageId said_in_room_;  // last
   std::uint64_t requests_ = 0;

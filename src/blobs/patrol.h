@@ -1,0 +1,77 @@
+// Patrol: makes the store what the state says, in rounds over its shelves: fetches what is missing or
+// damaged, and removes what nothing names (rule 21). It remembers nothing over a restart. Passive. Owned by:
+// the keeper; its thread.
+#pragma once
+
+#include <optional>
+#include <vector>
+
+#include "blobs/finder.h"
+
+namespace parley::blobs {
+
+class Patrol {
+ public:
+  Patrol(Store& store, Finder& finder, Ports& ports) : store_(store), finder_(finder), ports_(ports) {}
+
+  // State and store may differ. Before the first call there are no rounds.
+  void notice();
+  // A node has come or gone: what may be missing is looked for without the usual rest.
+  void hurry() { is_hurried_ = true; }
+  // Nothing is removed meanwhile.
+  void hold(bool is_held);
+  // How far it is; and sees to it.
+  [[nodiscard]] Report report(const Check& check);
+  // Of the last round.
+  [[nodiscard]] std::uint64_t lacking() const { return listed_.report.lacking; }
+
+  // Nothing: the read has failed.
+  void on_named(const std::optional<base::NamedBlobs>& named);
+  // A bounded one.
+  void step();
+  [[nodiscard]] Time next_step_at() const;
+
+ private:
+  struct Round {
+    base::Position listed_for;
+    base::Position read_for;  // none: it reads only the shelves whose turn it is
+    std::optional<unsigned> scrubbed;
+    Report report;
+    unsigned next_shelf = 0;
+    unsigned not_kept = 0;  // in a row
+    bool is_asking = false;
+    // Of the shelves at hand.
+    std::vector<base::BlobHash> surplus;
+    std::vector<base::BlobHash> unread;
+    std::vector<base::BlobHash> missing;
+    std::size_t fetching = 0;
+
+    [[nodiscard]] bool is_between_shelves() const {
+      return !is_asking && surplus.empty() && unread.empty() && missing.empty() && fetching == 0;
+    }
+  };
+  struct Checks {
+    base::Position wanted;
+    base::Position done;
+    Report report;
+  };
+
+  void begin_round();
+  void work(Round& round);
+  void end_round(Round round);
+
+  Store& store_;
+  Finder& finder_;
+  Ports& ports_;
+  std::optional<Round> round_;
+  Checks listed_;
+  Checks read_;
+  bool is_due_ = false;
+  bool is_hurried_ = false;
+  bool is_held_ = false;
+  Time rests_until_;
+  Time scrubs_at_ = Time::max();
+  unsigned scrubs_next_ = 0;
+};
+
+}  // namespace parley::blobs

@@ -1,0 +1,169 @@
+#include "blobs/store.h"
+
+#include <sodium.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <tuple>
+#include <utility>
+
+#include "base/ensure.h"
+#include "base/hex.h"
+#include "base/limits.h"
+
+namespace parley::blobs {
+namespace {
+
+constexpr const char* kIncoming = "incoming";  // on each shelf, until it is whole
+constexpr const char* kMark = "of-cluster-";
+
+base::BlobHash hash_of(std::string_view data) {
+  base::BlobHash hash;
+  const int failed =
+      crypto_generichash(hash.bytes.data(), hash.bytes.size(),
+                         reinterpret_cast<const unsigned char*>(data.data()), data.size(), nullptr, 0);
+  base::ensure(failed == 0, "BLAKE2b takes any input");
+  return hash;
+}
+
+// Up to the first part the node does not yet spare its disk (node/space.h); the second is for messages to
+// come.
+std::uint64_t left_free_bytes(const wal::DiskRoom& disk) {
+  return std::min<std::uint64_t>(256U << 20U, disk.size_bytes / 2) +
+         std::min<std::uint64_t>(2ULL << 30U, disk.size_bytes / 20);
+}
+
+}  // namespace
+
+Blob make_blob(std::string data) { return {hash_of(data), base::Payload(std::move(data))}; }
+
+bool is_whole(const Blob& blob) { return !blob.data.empty() && hash_of(blob.data.view()) == blob.hash; }
+
+std::string Store::shelf_path(unsigned shelf) const {
+  return folder_ + "/" + base::to_hex(std::string(1, static_cast<char>(shelf)));
+}
+
+std::string Store::path_of(const base::BlobHash& hash) const {
+  return shelf_path(hash.bytes.front()) + "/" +
+         base::to_hex(std::string(hash.bytes.begin(), hash.bytes.end()));
+}
+
+wal::DiskResult<void> Store::write(const Blob& blob) {
+  const std::string shelf = shelf_path(blob.hash.bytes.front());
+  auto done = durable_shelves_.any() ? wal::DiskResult<void>() : wal::make_durable_folder(files_, folder_);
+  if (done && !durable_shelves_.test(blob.hash.bytes.front())) {
+    done = wal::make_durable_folder(files_, shelf);
+  }
+  const auto file = done ? files_.create(shelf + "/" + kIncoming) : std::unexpected(done.error());
+  done = file ? (*file)->write_at(0, blob.data.view()) : std::unexpected(file.error());
+  done = done ? (*file)->sync_data() : done;
+  done = done ? files_.rename(shelf + "/" + kIncoming, path_of(blob.hash)) : done;
+  done = done ? files_.sync_folder(shelf) : done;
+  if (done) {
+    durable_shelves_.set(blob.hash.bytes.front());
+    damaged_.erase(blob.hash);
+  } else {
+    durable_shelves_.reset();
+    std::ignore = files_.remove(shelf + "/" + kIncoming);
+  }
+  return done;
+}
+
+wal::DiskResult<void> Store::put(const Blob& blob) {
+  if (spared_) {
+    spared_->insert(blob.hash);
+  }
+  const auto done = write(blob);
+  // A crash has left a file, or somebody has removed a folder.
+  return !done && (done.error().errno_value == EEXIST || done.error().errno_value == ENOENT) ? write(blob)
+                                                                                             : done;
+}
+
+Kept Store::keep(const Blob& blob) {
+  if (!has_room()) {
+    return Kept::no_room;
+  }
+  const auto done = put(blob);
+  if (done) {
+    return Kept::on_disk;
+  }
+  trouble_ = done.error().describe();
+  return done.error().errno_value == ENOSPC || done.error().errno_value == EDQUOT ? Kept::no_room
+                                                                                  : Kept::failed;
+}
+
+bool Store::has_room() {
+  auto room = files_.room(folder_);  // it may be a disk of its own
+  room = room ? room : files_.room(data_folder_);
+  if (room && room->free_bytes < left_free_bytes(*room) + base::kChunkBytes) {
+    trouble_ = "the disk of " + folder_ + " has no room for more files";
+    return false;
+  }
+  return true;
+}
+
+base::Payload Store::get(const base::BlobHash& hash) {
+  const auto file = files_.open(path_of(hash));
+  if (!file) {
+    return {};
+  }
+  const std::uint64_t size_bytes = std::min((*file)->size_bytes().value_or(0), base::kChunkBytes + 1);
+  const Blob blob{hash, base::Payload((*file)->read_at(0, size_bytes).value_or(""))};
+  if (!is_whole(blob)) {
+    damaged_.insert(hash);
+    trouble_ = path_of(hash) + " is damaged; the other nodes are asked for it";
+    return {};
+  }
+  damaged_.erase(hash);
+  return blob.data;
+}
+
+std::vector<base::BlobHash> Store::list(unsigned shelf) {
+  std::vector<base::BlobHash> hashes;
+  for (const std::string& name : files_.list(shelf_path(shelf)).value_or(std::vector<std::string>())) {
+    if (const auto bytes = base::from_hex(name); bytes && bytes->size() == sizeof(base::BlobHash) &&
+                                                 static_cast<unsigned char>(bytes->front()) == shelf) {
+      std::ranges::copy(*bytes, hashes.emplace_back().bytes.begin());
+    } else if (name == kIncoming) {
+      std::ignore = files_.remove(shelf_path(shelf) + "/" + name);
+    }
+  }
+  std::ranges::sort(hashes);
+  return hashes;
+}
+
+void Store::collect(const base::BlobHash& hash) {
+  if (spared_ && !spared_->contains(hash)) {
+    std::ignore = files_.remove(path_of(hash));  // or in the next round
+    damaged_.erase(hash);
+  }
+}
+
+bool Store::claim(const base::ClusterId& cluster_id) {
+  const std::string own = kMark + base::to_string(cluster_id);
+  const auto names = files_.list(folder_);
+  if (!names || cluster_id.is_none()) {
+    return false;
+  }
+  if (!std::ranges::binary_search(*names, own) && files_.make_folder(folder_) &&
+      files_.create(folder_ + "/" + own)) {
+    std::ignore = files_.sync_folder(folder_);
+  }
+  const auto other = std::ranges::find_if(
+      *names, [&own](const std::string& name) { return name.starts_with(kMark) && name != own; });
+  if (other != names->end()) {
+    trouble_ = folder_ +
+               " has files of another cluster, so nothing is deleted there; to let them go, remove " +
+               folder_ + "/" + *other;
+  }
+  return other == names->end();
+}
+
+wal::DiskResult<void> Store::unclaim(const base::ClusterId& cluster_id) {
+  const auto removed = files_.remove(folder_ + "/" + kMark + base::to_string(cluster_id));
+  return !removed && removed.error().errno_value == ENOENT ? wal::DiskResult<void>() : removed;
+}
+
+std::string Store::take_trouble() { return std::exchange(trouble_, {}); }
+
+}  // namespace parley::blobs

@@ -1,0 +1,23 @@
+// LocalFile: a file of this machine that is to be sent. What comes from a pipe is kept in a temporary file
+// first: the cluster wants to know its size. Owned by: the command. The main thread.
+#pragma once
+
+#include <cstdint>
+#include <string>
+
+#include "base/descriptor.h"
+#include "base/error.h"
+
+namespace parley::cli {
+
+struct LocalFile {
+  // "-": standard input.
+  [[nodiscard]] static base::Result<LocalFile> open(const std::string& path, std::uint64_t max_bytes);
+  [[nodiscard]] base::Result<std::string> read(std::uint64_t offset_bytes, std::size_t wanted_bytes) const;
+
+  std::string path;
+  base::Descriptor descriptor;
+  std::uint64_t size_bytes = 0;
+};
+
+}  // namespace parley::cli

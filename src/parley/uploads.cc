@@ -1,0 +1,124 @@
+#include "parley/uploads.h"
+
+#include <fmt/format.h>
+
+#include "base/size_words.h"
+#include "base/uuid7.h"
+#include "client/transfer.h"
+#include "parley/local_file.h"
+#include "parley/terminal_text.h"
+
+namespace parley::cli {
+namespace {
+
+// From the write's to that of its file at `place`, and back. Far from any id that a script may count up to.
+std::string sibling_id(const std::string& request_id, std::size_t place) {
+  base::RequestId id = *base::parse_request_id(request_id);
+  for (std::size_t at = 9; at < id.bytes.size(); ++at) {
+    id.bytes.at(at) ^= static_cast<std::uint8_t>(0xa0 + place);
+  }
+  return base::to_string(id);
+}
+
+base::Result<void> upload_one(Session& session, const LocalFile& local, const std::string& name,
+                              Uploaded& so_far) {
+  Progress progress("uploading");
+  const client::CallOptions call = session.call(progress);
+  v1::CreateFileRequest request;
+  request.set_name(name);
+  request.set_size_bytes(local.size_bytes);
+  request.set_request_id(so_far.request_id.empty() ? "" : sibling_id(so_far.request_id, so_far.ids.size()));
+  v1::CreateFileResponse created;
+  auto outcome = session.client().write_into(created, request, call);
+  if (auto* const unknown = std::get_if<client::Unknown>(&outcome)) {
+    unknown->error.outcome = base::Outcome::refused;  // of the write; an empty upload goes by itself
+    return std::unexpected(unknown->error);
+  }
+  if (const auto* const refused = std::get_if<client::Refused>(&outcome)) {
+    return std::unexpected(refused->error);
+  }
+  so_far.request_id = sibling_id(request.request_id(), so_far.ids.size());
+  v1::File file;
+  file.set_id(so_far.ids.emplace_back(created.file_id()));
+  file.set_name(name);
+  file.set_size_bytes(local.size_bytes);
+  client::Client carrier(client::patient(session.client_options()));
+  return client::upload(carrier, file, {.stop = call.stop},
+                        [&](std::uint64_t offset_bytes, std::size_t size_bytes) {
+                          progress.set(transfer_line(file, offset_bytes));
+                          return local.read(offset_bytes, size_bytes);
+                        });
+}
+
+// An error has been told.
+std::expected<std::vector<LocalFile>, ExitCode> open_all(Errand& errand, const UploadWords& typed) {
+  v1::GetFileLimitsRequest request;
+  const auto limits = errand.read<v1::GetFileLimitsResponse>(request);
+  if (!limits) {
+    return std::unexpected(limits.error());
+  }
+  std::vector<LocalFile> files;
+  for (const std::string& path : typed.paths) {
+    auto file = LocalFile::open(path, std::min(typed.max_bytes, limits->file_bytes()));
+    if (!file) {
+      return std::unexpected(errand.session().fail(file.error()));
+    }
+    files.push_back(*std::move(file));
+  }
+  return files;
+}
+
+}  // namespace
+
+std::string transfer_line(const v1::File& file, std::uint64_t done_bytes) {
+  return fmt::format("{}: {}% of {}", terminal_line(file.name()),
+                     100 * done_bytes / std::max<std::uint64_t>(1, file.size_bytes()),
+                     base::size_words(file.size_bytes()));
+}
+
+ExitCode with_uploads(Errand& errand, const UploadWords& typed,
+                      const std::function<ExitCode(const Uploaded&)>& write) {
+  Session& session = errand.session();
+  const auto files = open_all(errand, typed);
+  Uploaded uploaded{.request_id = typed.request_id};
+  ExitCode code = files ? ExitCode::done : files.error();
+  for (std::size_t at = 0; code == ExitCode::done && at < files->size(); ++at) {
+    const LocalFile& file = files->at(at);
+    const auto done = upload_one(session, file, typed.name.value_or(valid_utf8(file.path)), uploaded);
+    code = !done ? session.fail(done.error()) : session.interrupted_by() != 0 ? ExitCode::unavailable : code;
+  }
+  if (code == ExitCode::unavailable && !typed.request_id.empty()) {  // it says nothing of the attempt before
+    return session.unknown(
+        {base::outcome_unknown(base::Code::unavailable, "UPLOAD_UNFINISHED", "the upload has not ended"),
+         typed.request_id});
+  }
+  code = code == ExitCode::done ? write(uploaded) : code;
+  if (code != ExitCode::done && code != ExitCode::unknown && typed.request_id.empty()) {
+    for (const std::uint64_t id : uploaded.ids) {
+      v1::DeleteFileRequest request;
+      request.set_file_id(id);
+      if (session.client()
+              .write<v1::DeleteFileResponse>(request, {.timeout = std::chrono::milliseconds(900)})
+              .index() != 0) {
+        break;  // they go in a day
+      }
+    }
+  }
+  return code;
+}
+
+ExitCode set_picture(Errand& errand, std::uint64_t room_id, const std::string& path,
+                     const std::string& request_id) {
+  const auto write = [&](const Uploaded& uploaded) {
+    v1::SetPictureRequest request;
+    request.set_room_id(room_id);
+    request.set_file_id(uploaded.ids.empty() ? 0 : uploaded.ids.front());
+    request.set_request_id(uploaded.request_id);
+    return errand.write<v1::SetPictureResponse>(
+        request, path.empty() ? "the picture is removed" : "the picture is set");
+  };
+  return path.empty() ? write({{}, request_id})
+                      : with_uploads(errand, {{path}, {}, request_id, base::kChunkBytes}, write);
+}
+
+}  // namespace parley::cli

@@ -1,0 +1,118 @@
+// WriteFile, ReadFile, VerifyFiles: where the state and the blobs meet.
+#include "blobs/store.h"
+#include "service/fields.h"
+#include "service/formats.h"
+#include "service/handlers.h"
+
+namespace parley::service {
+namespace {
+
+constexpr std::chrono::milliseconds kSurveyTime{1'500};
+
+using WriteFileCall = CallPtr<v1::WriteFileRequest, v1::WriteFileResponse>;
+
+chat::ChunkNumber chunk_of(const auto& request) {
+  return request.preview() ? chat::ChunkNumber() : chat::chunk_at(request.offset_bytes());
+}
+
+// So that the caller hears why.
+node::Deadline before_deadline(const CallBase& call) {
+  const auto now = std::chrono::steady_clock::now();
+  return now + (call.deadline() - now) * 9 / 10;
+}
+
+void note_chunk(const WriteFileCall& call, const base::BlobHash& hash, bool is_stored, WriteAnswer then) {
+  const auto make = [call, hash, is_stored](const chat::Authority& authority) {
+    const auto& request = call->request();
+    return chat::NoteChunk{authority,
+                           chat::FileId(request.file_id()),
+                           chunk_of(request),
+                           static_cast<std::uint32_t>(request.data().size()),
+                           hash,
+                           is_stored};
+  };
+  write_as_session(call, make, std::move(then));
+}
+
+// Rule 20: named, stored, noted as stored.
+void write_chunk(const WriteFileCall& call) {
+  const blobs::Blob blob = blobs::make_blob(call->request().data());
+  note_chunk(call, blob.hash, false, [call, blob](const chat::CommandResult&) {
+    call->node().blobs().put(blob, before_deadline(*call),
+                             [call, hash = blob.hash](const base::Result<void>& stored) {
+                               if (!refused_any(*call, stored)) {
+                                 note_chunk(call, hash, true, answer_position(call));
+                               }
+                             });
+  });
+}
+
+void survey_files(const CallPtr<v1::VerifyFilesRequest, v1::VerifyFilesResponse>& call) {
+  call->node().blobs().survey(
+      base::Position(call->request().position()),
+      std::min(before_deadline(*call), std::chrono::steady_clock::now() + kSurveyTime),
+      [call](const base::Result<blobs::Reports>& reports) {
+        if (refused_any(*call, reports)) {
+          return;
+        }
+        for (const auto& [id, told] : *reports) {
+          const blobs::Report report = told.value_or(blobs::Report());
+          v1::NodeFiles& out = *call->response().add_nodes();
+          out.set_node_id(id.value());
+          out.set_silent(!told);
+          out.set_finished(report.is_finished);
+          out.set_chunks(report.blobs);
+          out.set_mended(report.mended);
+          out.set_lacking(report.lacking);
+        }
+        call->succeed();
+      });
+}
+
+}  // namespace
+
+void write_file(const CallPtr<v1::WriteFileRequest, v1::WriteFileResponse>& call) {
+  const auto& request = call->request();
+  if (request.offset_bytes() % base::kChunkBytes != 0 || (request.preview() && request.offset_bytes() != 0) ||
+      request.data().empty() || request.data().size() > base::kChunkBytes) {
+    call->fail(chat::error_of(chat::Verdict::no_such_chunk));
+  } else if (!refused_any(*call, check_id("file_id", request.file_id()),
+                          session_of(call->node(), call->authorization()))) {
+    with_format(call, chat::StateFormat::files, [call] { write_chunk(call); });
+  }
+}
+
+void read_file(const CallPtr<v1::ReadFileRequest, v1::ReadFileResponse>& call) {
+  read_as_session(
+      call, call->request().stale(),
+      [call](chat::Reader& reader, const chat::SessionInfo& caller, const node::AsOf& as_of) {
+        const auto& request = call->request();
+        const auto hash = reader.chunk(caller.account, chat::FileId(request.file_id()), chunk_of(request));
+        if (refused_any(*call, hash)) {
+          return;
+        }
+        const std::uint64_t skipped_bytes =
+            request.preview() ? request.offset_bytes() : request.offset_bytes() % base::kChunkBytes;
+        auto answer = [call, as_of, skipped_bytes](const base::Result<base::Payload>& data) {
+          if (!refused_any(*call, data)) {
+            call->response().set_data(
+                std::string(data->view().substr(std::min(skipped_bytes, data->size_bytes()))));
+            call->succeed(as_of);
+          }
+        };
+        *hash ? call->node().blobs().get(**hash, before_deadline(*call), std::move(answer)) : answer({});
+      });
+}
+
+void verify_files(const CallPtr<v1::VerifyFilesRequest, v1::VerifyFilesResponse>& call) {
+  read_as_anybody(call, false, [call](chat::Reader& reader, const node::AsOf& as_of) {
+    const auto space = reader.file_space({});
+    if (!refused_any(*call, space,
+                     check_that(call->request().position() <= as_of.position.value(), "position",
+                                "one that the log has reached"))) {
+      space->cluster_used_bytes == 0 ? call->succeed() : survey_files(call);
+    }
+  });
+}
+
+}  // namespace parley::service

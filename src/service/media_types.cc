@@ -1,0 +1,44 @@
+#include "service/media_types.h"
+
+#include <algorithm>
+#include <array>
+#include <utility>
+
+#include "base/limits.h"
+#include "base/text_list.h"
+
+namespace parley::service {
+namespace {
+
+constexpr auto kTypesByEnding = std::to_array<std::pair<std::string_view, std::string_view>>(
+    {{".avif", "image/avif"},       {".csv", "text/csv"},        {".flac", "audio/flac"},
+     {".gif", "image/gif"},         {".heic", "image/heic"},     {".htm", "text/html"},
+     {".html", "text/html"},        {".jpeg", "image/jpeg"},     {".jpg", "image/jpeg"},
+     {".json", "application/json"}, {".log", "text/plain"},      {".m4a", "audio/mp4"},
+     {".md", "text/markdown"},      {".mov", "video/quicktime"}, {".mp3", "audio/mpeg"},
+     {".mp4", "video/mp4"},         {".ogg", "audio/ogg"},       {".pdf", "application/pdf"},
+     {".png", "image/png"},         {".svg", "image/svg+xml"},   {".txt", "text/plain"},
+     {".wav", "audio/wav"},         {".webm", "video/webm"},     {".webp", "image/webp"},
+     {".zip", "application/zip"}});
+
+std::string in_lower_case(std::string_view text) {
+  std::string lower(text);
+  std::ranges::transform(lower, lower.begin(),
+                         [](char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c; });
+  return lower;
+}
+
+}  // namespace
+
+std::string media_type_of(std::string_view said, std::string_view name) {
+  std::string type = in_lower_case(base::trimmed(said.substr(0, said.find(';'))));
+  if (type.size() <= base::kMaxFileNameBytes && std::ranges::count(type, '/') == 1 &&
+      type.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789/.+-_") == std::string::npos) {
+    return type;
+  }
+  const auto* const found = std::ranges::find_if(
+      kTypesByEnding, [lower = in_lower_case(name)](const auto& one) { return lower.ends_with(one.first); });
+  return std::string(found == kTypesByEnding.end() ? "application/octet-stream" : found->second);
+}
+
+}  // namespace parley::service

@@ -1,0 +1,135 @@
+#include <gmock/gmock.h>
+
+#include "base/limits.h"
+#include "tests/blobs/simulated_cluster.h"
+
+namespace parley::blobs::testing {
+namespace {
+
+using namespace std::chrono_literals;
+
+class Keepers : public ::testing::Test {
+ protected:
+  SimulatedNode& node(std::size_t id) { return cluster_.nodes.at(id - 1); }
+  // Both: "ok", or the reason why not.
+  std::string upload() {
+    std::string told;
+    cluster_.upload(node(1), blob_, [&told](const auto& end) { told = end ? "ok" : end.error().reason; });
+    cluster_.run_for(10s);
+    return told;
+  }
+  std::string get() {
+    std::string told;
+    node(1).act([&](Keeper& keeper) {
+      keeper.get(blob_.hash, cluster_.now() + 1s,
+                 [&](const auto& data) { told = data == blob_.data ? "ok" : data.error().reason; });
+    });
+    cluster_.run_for(2s);
+    return told;
+  }
+  Reports survey(std::uint64_t position) {
+    Reports reports;
+    node(1).act([&](Keeper& keeper) {
+      keeper.survey({base::Position(position), true}, cluster_.now() + 1s,
+                    [&](const auto& told) { reports = *told; });
+    });
+    cluster_.run_for(2s);
+    return reports;
+  }
+
+  SimulatedCluster cluster_{3, 1};
+  const Blob blob_ = make_blob("a picture");
+};
+
+TEST_F(Keepers, LearnersAndFullDisksDoNotCount) {
+  node(2).disk->set_capacity_bytes(100'000);
+  EXPECT_EQ(upload(), "ok");
+  EXPECT_FALSE(node(2).has(blob_));
+  EXPECT_EQ(survey(1).at(base::NodeId(2)), (Report{true, 1, 0, 1}));
+  node(2).disk->set_capacity_bytes(UINT64_MAX);
+  cluster_.run_for(5s);
+  EXPECT_TRUE(node(2).has(blob_));
+  node(2).disk->set_capacity_bytes(100'000);
+  node(1).view.voters.erase(base::NodeId(3));
+  EXPECT_EQ(upload(), "NO_ROOM_FOR_FILES");
+  node(2).is_cut_off = true;
+  EXPECT_EQ(upload(), "TOO_FEW_COPIES");
+}
+
+TEST_F(Keepers, AReaderGetsPastSilentNodesAndHearsWhatIsLost) {
+  ASSERT_EQ(upload(), "ok");
+  node(1).damage(blob_);
+  node(2).is_cut_off = true;
+  EXPECT_EQ(get(), "ok");
+  EXPECT_TRUE(node(1).has(blob_));
+  std::ranges::for_each(cluster_.nodes, [this](SimulatedNode& each) { each.damage(blob_); });
+  EXPECT_EQ(get(), "FILE_OUT_OF_REACH");
+  node(2).is_cut_off = false;
+  EXPECT_EQ(get(), "FILE_LOST");
+}
+
+TEST_F(Keepers, RotIsMendedOnRequestAndUnaskedWithinSixDays) {
+  ASSERT_EQ(upload(), "ok");
+  node(2).damage(blob_);
+  node(3).crash();
+  const Reports expected = {{base::NodeId(1), Report{true, 1, 0, 0}},
+                            {base::NodeId(2), Report{true, 1, 1, 0}},
+                            {base::NodeId(3), {}}};
+  EXPECT_EQ(survey(5), expected);
+  node(2).damage(blob_);
+  EXPECT_EQ(survey(5), expected);
+  EXPECT_FALSE(node(2).has(blob_));
+  cluster_.run_for(std::chrono::days(6));
+  EXPECT_TRUE(node(2).has(blob_));
+}
+
+TEST_F(Keepers, NothingGoesUnderABackupOrOfAnotherCluster) {
+  ASSERT_EQ(upload(), "ok");
+  node(1).act([](Keeper& keeper) { keeper.patrol().hold(true); });
+  node(2).view.cluster_id = {{2}};
+  cluster_.forget(blob_);
+  cluster_.run_for(5s);
+  EXPECT_TRUE(node(1).has(blob_) && node(2).has(blob_) && !node(3).has(blob_));
+  EXPECT_THAT(node(2).warning, ::testing::HasSubstr("another cluster"));
+  node(1).act([](Keeper& keeper) { keeper.patrol().hold(false); });
+  cluster_.run_for(5s);
+  EXPECT_FALSE(node(1).has(blob_));
+}
+
+TEST_F(Keepers, ASilentNodeHoldsNobodyUpAndItsLinkIsNotFilled) {
+  node(3).is_cut_off = true;
+  int stored = 0;
+  for (char fill = 0; fill < 8; ++fill) {
+    cluster_.upload(node(1), make_blob(std::string(base::kChunkBytes, fill)),
+                    [&](const auto& end) { stored += end ? 1 : 0; });
+  }
+  cluster_.run_for(1s);
+  EXPECT_EQ(stored, 8);
+  EXPECT_EQ(upload(), "ok");
+  EXPECT_EQ(upload(), "ok");
+  EXPECT_EQ(node(3).heard_bytes, 2 * base::kChunkBytes);
+  node(3).is_cut_off = false;
+  node(2).is_cut_off = true;
+  EXPECT_EQ(upload(), "ok");
+}
+
+TEST_F(Keepers, WhoLacksMuchRestsUntilANodeComes) {
+  ASSERT_EQ(upload(), "ok");
+  for (int i = 0; i < 1'000; ++i) {
+    cluster_.state[make_blob(std::to_string(i)).hash].is_stored = true;
+  }
+  std::ranges::for_each(cluster_.nodes, &SimulatedNode::crash);
+  node(1).wipe();
+  node(1).start();
+  cluster_.run_for(2s);
+  std::erase_if(cluster_.state, [this](const auto& named) { return named.first != blob_.hash; });
+  node(2).start();
+  cluster_.run_for(2s);
+  EXPECT_FALSE(node(1).has(blob_));
+  node(1).act([](Keeper& keeper) { keeper.patrol().hurry(); });
+  cluster_.run_for(1s);
+  EXPECT_TRUE(node(1).has(blob_));
+}
+
+}  // namespace
+}  // namespace parley::blobs::testing

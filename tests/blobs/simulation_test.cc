@@ -1,0 +1,134 @@
+// A few contents are uploaded, deleted and uploaded again among seeded faults. PARLEY_SEED, PARLEY_LIVES:
+// others, and more.
+#include <gtest/gtest.h>
+
+#include <algorithm>
+#include <cstdlib>
+
+#include "tests/blobs/simulated_cluster.h"
+
+namespace parley::blobs::testing {
+namespace {
+
+using namespace std::chrono_literals;
+
+class BlobLife {
+ public:
+  explicit BlobLife(std::uint64_t seed) : cluster_(3 + seed % 3, seed) {
+    cluster_.trouble_percent = rng_.below(30);
+    for (std::size_t i = 1; i <= 6; ++i) {
+      blobs_.push_back(make_blob(std::to_string(seed) + std::string(200 * i, 'x')));
+    }
+  }
+
+  void step() {
+    SimulatedNode& node = cluster_.nodes[rng_.below(cluster_.nodes.size())];
+    const Blob& blob = rng_.pick(blobs_);
+    if (rng_.chance(40)) {
+      cluster_.upload(node, blob, [this](const base::Result<void>& end) { stored += end ? 1U : 0U; });
+    } else if (rng_.chance(35)) {
+      cluster_.forget(blob);
+    } else if (rng_.chance(20)) {
+      node.act([&](Keeper& keeper) {
+        keeper.get(blob.hash, cluster_.now() + 9s,
+                   [blob](const auto& data) { EXPECT_EQ(data.value_or(blob.data), blob.data); });
+      });
+    } else {
+      rng_.coin() ? harm(node, blob) : heal(node);
+    }
+    cluster_.run_for(rng_.between(0ms, 150ms));
+    std::ranges::for_each(blobs_, [this](const Blob& each) { expect_majority(each); });
+  }
+
+  // Nobody asks for anything but a check of what may have rotted.
+  void end() {
+    cluster_.trouble_percent = 0;
+    std::ranges::for_each(cluster_.nodes, heal);
+    cluster_.run_for(40s);
+    for (SimulatedNode& node : cluster_.nodes) {
+      if (forgetful_.contains(&node)) {
+        node.act([](Keeper& keeper) { std::ignore = keeper.patrol().report({base::Position(1), true}); });
+      }
+    }
+    cluster_.run_for(5s);
+    for (const Blob& blob : blobs_) {
+      EXPECT_TRUE(!is_stored(blob) || copies(blob) == std::ssize(cluster_.nodes)) << "not fetched";
+    }
+    cluster_.run_for(31min);  // what a failing disk has kept goes with the next round in any case
+    for (const Blob& blob : blobs_) {
+      EXPECT_TRUE(cluster_.state.contains(blob.hash) || copies(blob) == 0) << "not collected";
+    }
+  }
+
+  std::uint64_t stored = 0;
+
+ private:
+  void harm(SimulatedNode& node, const Blob& blob) {
+    switch (rng_.below(6)) {
+      case 0:
+        node.crash();
+        break;
+      case 1:
+        node.is_cut_off = true;
+        break;
+      case 2:  // the power fails everywhere
+        std::ranges::for_each(cluster_.nodes, &SimulatedNode::crash);
+        std::ranges::for_each(cluster_.nodes, heal);
+        break;
+      case 3:
+        if (2 * node.view.self.value() < cluster_.nodes.size()) {
+          forgetful_.insert(&node);
+          rng_.chance(30) ? node.wipe() : node.damage(blob);
+        }
+        break;
+      default:
+        node.disk->inject(static_cast<sim::DiskFault>(rng_.below(4)), rng_.below(10));
+    }
+  }
+  static void heal(SimulatedNode& node) {
+    node.is_cut_off = false;
+    node.disk->clear_faults();
+    node.start();
+  }
+  [[nodiscard]] bool is_stored(const Blob& blob) const {
+    return cluster_.state.contains(blob.hash) && cluster_.state.at(blob.hash).is_stored;
+  }
+  [[nodiscard]] std::ptrdiff_t copies(const Blob& blob) const {
+    return std::ranges::count_if(cluster_.nodes, [&](const SimulatedNode& node) { return node.has(blob); });
+  }
+  void expect_majority(const Blob& blob) {
+    const auto count = std::ranges::count_if(cluster_.nodes, [&](const SimulatedNode& node) {
+      return forgetful_.contains(&node) || node.has(blob);
+    });
+    EXPECT_TRUE(!is_stored(blob) || 2 * count > std::ssize(cluster_.nodes)) << "stored on a minority";
+  }
+
+  SimulatedCluster cluster_;
+  sim::Rng rng_ = cluster_.rng.fork();
+  std::vector<Blob> blobs_;
+  std::set<const SimulatedNode*> forgetful_;  // a minority, whose disks lose what they had
+};
+
+std::uint64_t setting(const char* name, std::uint64_t otherwise) {
+  const char* const text = std::getenv(name);
+  return text != nullptr ? std::stoull(text) : otherwise;
+}
+
+TEST(BlobSimulation, WhatWasStoredStaysOnAMajorityAndComesToAll) {
+  const std::uint64_t first = setting("PARLEY_SEED", 1);
+  const std::uint64_t lives = setting("PARLEY_LIVES", 150);
+  std::uint64_t stored = 0;
+  for (std::uint64_t seed = first; seed < first + lives && !HasFailure(); ++seed) {
+    SCOPED_TRACE("PARLEY_SEED=" + std::to_string(seed));
+    BlobLife life(seed);
+    for (int step = 0; step < 150 && !HasFailure(); ++step) {
+      life.step();
+    }
+    life.end();
+    stored += life.stored;
+  }
+  EXPECT_GT(stored, 10 * lives);
+}
+
+}  // namespace
+}  // namespace parley::blobs::testing

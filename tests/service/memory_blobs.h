@@ -1,0 +1,28 @@
+// MemoryBlobs: the blobs of a node that has no disk and no peers. Owned by: that node. One thread at a time.
+#pragma once
+
+#include <map>
+
+#include "node/chat_node.h"
+
+namespace parley::test {
+
+struct MemoryBlobs final : node::BlobDesk {
+  void put(blobs::Blob blob, node::Deadline, blobs::PutDone done) override {
+    if (puts_end) {
+      kept[blob.hash] = blob.data;
+    }
+    done(puts_end);
+  }
+  void get(const base::BlobHash& hash, node::Deadline, blobs::GetDone done) override {
+    done(kept.contains(hash) ? base::Result<base::Payload>(kept[hash])
+                             : std::unexpected(base::Error{.code = base::Code::data_loss}));
+  }
+  void survey(base::Position, node::Deadline, blobs::SurveyDone done) override { done(reports); }
+
+  std::map<base::BlobHash, base::Payload> kept;
+  base::Result<void> puts_end;
+  blobs::Reports reports;
+};
+
+}  // namespace parley::test
