@@ -35,14 +35,23 @@ function leaveOutProtobufJson(): Plugin {
   };
 }
 
+// Base64 hides from gzip how often the API's descriptor repeats its words. As plain bytes it weighs 3 KB less.
+function spellOutDescriptor(): Plugin {
+  return {
+    name: 'spell-out-descriptor',
+    apply: 'build',
+    transform: (code, id) => (id.endsWith('/api_pb.ts') ? code.replace(/fileDesc\("([^"]+)"/u, (_call, base64: string) => `fileDesc(btoa(${JSON.stringify(atob(base64))})`) : null),
+  };
+}
+
 // `npm run dev` shows the page from its sources and passes calls on to this node.
 const node = process.env['PARLEY_NODE'] ?? 'http://127.0.0.1:8080';
 
 export default defineConfig({
   base: './', // a proxy may serve the page under a path
-  plugins: [listFilesInServiceWorker(), leaveOutProtobufJson()],
+  plugins: [listFilesInServiceWorker(), leaveOutProtobufJson(), spellOutDescriptor()],
   esbuild: { jsx: 'automatic', jsxImportSource: 'preact' },
-  server: { proxy: { '^/parley\\.v1\\.': { target: node, changeOrigin: true } } },
+  server: { proxy: { '^/(parley\\.v1\\.|files/)': { target: node, changeOrigin: true } } },
   build: {
     outDir: '../build/web/dist',
     emptyOutDir: true,

@@ -7,6 +7,7 @@ import type { Page } from '@playwright/test';
 import { MessageService } from '../src/gen/parley/v1/api_pb';
 import { Api } from './support/api';
 import type { ChatPage } from './support/chat_page';
+import { chart } from './support/drawing';
 import { expect, test } from './support/test';
 import { until } from './support/wait';
 
@@ -65,6 +66,7 @@ test('screenshots', async ({ cluster, open }) => {
   const chat = await open({ as: people.lena, node: own, permissions: ['notifications'], viewport: kSize, colorScheme: 'light', reducedMotion: 'reduce' });
   const { page } = chat;
   await chat.room('operations').click();
+  await chat.attach({ name: 'load.png', mimeType: 'image/png', buffer: await chart(page) });
   await goOn(chat, 'Still here, and nothing is missing.');
   await page.mouse.move(0, 0);
   await picture(page, 'page-light');
@@ -77,6 +79,7 @@ test('screenshots', async ({ cluster, open }) => {
   await picture(phone.page, 'page-phone-list');
   await phone.room('operations').click();
   await expect(phone.message('Still here, and nothing is missing.')).toBeInViewport();
+  await expect(phone.log().locator('img')).toBeVisible();
   await picture(phone.page, 'page-phone');
   await phone.page.context().close();
 

@@ -9,6 +9,7 @@ import {
   AccountService, ClusterService, ErrorInfoSchema, MessageSchema, MessageService, Outcome, Role, RoomService, SendMessageResponseSchema, Suffrage, WatchResponseSchema,
   type Account, type AsOf, type Message, type SendMessageRequest, type WatchResponse,
 } from '../src/gen/parley/v1/api_pb';
+import { FakeFiles } from './fake_files';
 
 interface Person { readonly name: string; readonly id: bigint; password: string; gone: boolean }
 interface Logged { readonly to: ReadonlySet<bigint>; readonly author: bigint; readonly response: WatchResponse }
@@ -31,6 +32,7 @@ export class FakeCluster {
   readonly nodes: FakeNode[];
   readonly people: Person[] = [];
   readonly messages: Message[] = [];
+  readonly files = new FakeFiles((code, reason) => refusal(code, reason, { position: ++this.position }));
   readonly sends: string[] = []; // the request_id of every send that reached a node
   readonly logOuts: string[] = []; // whose session was ended
   clusterId = 'cluster-1';
@@ -122,10 +124,12 @@ export class FakeCluster {
     return a < b ? a * 100_000n + b : b * 100_000n + a;
   }
 
-  private append(sender: Person, recipient: Person, body: string, requestId: string): Message {
+  private append(sender: Person, recipient: Person, body: string, requestId: string, fileIds: readonly bigint[] = []): Message {
+    const files = fileIds.map((id) => this.files.whole(id));
     const message = create(MessageSchema, {
       id: this.position + 1n, sender: sender.name, recipient: recipient.name, body, sentAt: timestampFromMs(Date.now() + this.clockAhead_ms), read: sender === recipient,
       conversationId: this.conversationOf(sender.id, recipient.id), senderId: sender.id, recipientId: recipient.id, requestId,
+      ...(files.length > 0 && { details: { files }, body: body || files.map(({ name }) => name).join(', ') }),
     });
     this.messages.push(message);
     this.emit(new Set([sender.id, recipient.id]), sender.id, requestId, { case: 'message', value: { ...message } });
@@ -194,13 +198,14 @@ export class FakeCluster {
     if (!before && (!recipient || (request.recipientId !== 0n && request.recipientId !== recipient.id))) {
       throw refusal(Code.NotFound, 'RECIPIENT_NOT_FOUND', { position: ++this.position, field: 'recipient' });
     }
-    const message = before ?? this.append(sender, recipient!, request.body, request.requestId);
+    const message = before ?? this.append(sender, recipient!, request.body, request.requestId, request.fileIds);
     this.results.set(request.requestId, message.id);
     if (node.loseAnswers > 0) {
       node.loseAnswers -= 1;
       throw new TypeError('fetch failed');
     }
-    return create(SendMessageResponseSchema, { message, position: message.id });
+    const { details: _details, ...plain } = message;
+    return create(SendMessageResponseSchema, { message: plain, position: message.id });
   }
 
   private status(node: FakeNode) {
@@ -217,6 +222,7 @@ export class FakeCluster {
     const account = (person: Person): MessageInitShape<typeof import('../src/gen/parley/v1/api_pb').AccountSchema> => ({ name: person.name, id: person.id }) satisfies Partial<Account>;
     return createRouterTransport(
       ({ rpc }) => {
+        this.files.serve(rpc, (name, context) => this.arrive(node, name, context));
         // As a node of the release before rooms: direct chat has to go on there.
         const unknown = (name: string) => async (_request: unknown, context: HandlerContext): Promise<never> => {
           await this.arrive(node, name, context);

@@ -103,6 +103,11 @@ export class ChatPage {
     await expect(this.composer).toHaveValue('');
   }
 
+  async attach(files: Parameters<Locator['setInputFiles']>[0], by = 'Attach files'): Promise<void> {
+    const [chooser] = await Promise.all([this.page.waitForEvent('filechooser'), this.page.getByRole('button', { name: by }).click()]);
+    await chooser.setFiles(files);
+  }
+
   get messages(): Locator {
     return this.log().getByRole('article');
   }

@@ -163,6 +163,7 @@ export class Cluster {
       return ready.every((response) => response.ok);
     });
     return until('every node follows one leader', async () => {
+      await this.admin(); // else each call below would make one
       const statuses = await Promise.all(running.map((id) => this.status(id)));
       const [first] = statuses;
       const agree = statuses.every((status) => status.writable && status.leaderId === first?.leaderId && status.term === first.term

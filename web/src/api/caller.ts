@@ -19,6 +19,7 @@ const kLongestPause_ms = 1_000;
 
 export interface CallOptions {
   readonly timeout_ms?: number;
+  readonly attempt_ms?: number; // of the first one
   readonly signal?: AbortSignal;
   readonly token?: string | undefined; // of the session that it belongs to; else the one in which it begins
 }
@@ -107,7 +108,7 @@ export class Caller {
     let leaderless: AttemptError | undefined;
     for (;;) {
       if (this.token !== token) throw sessionOver('unavailable');
-      const attempt = await this.attempt(method, request, round, until, options.signal);
+      const attempt = await this.attempt(method, request, round, until, options);
       if (attempt.ok) return attempt.value;
       const { error } = attempt;
       if (!isWorthAnotherAttempt(error)) throw new CallError('refused', error.info?.reason ?? '', error.message, error);
@@ -139,7 +140,7 @@ export class Caller {
     if (found === null) throw new CallError('refused', 'UNAVAILABLE', kNobody.message, kNobody);
     for (;;) {
       if (this.token !== token) throw sessionOver(progress.isUnknown ? 'unknown' : 'refused');
-      const attempt = await this.attempt(method, request(requestId), round, until, options.signal, found);
+      const attempt = await this.attempt(method, request(requestId), round, until, options, found);
       if (attempt.ok) return attempt.value;
       found = undefined;
       const { error, node } = attempt;
@@ -207,10 +208,10 @@ export class Caller {
     request: MessageInitShape<I>,
     round: Round,
     until: number,
-    signal: AbortSignal | undefined,
+    { signal, attempt_ms = kAttempt_ms }: CallOptions,
     found?: string,
   ): Promise<Attempt<MessageShape<O>>> {
-    const longest_ms = kAttempt_ms * 2 ** Math.min(round.made, 5);
+    const longest_ms = attempt_ms * 2 ** Math.min(round.made, 5);
     const node = round.next(this.nodes, found);
     const attempt = await this.once(method, request, node, Math.max(1, Math.min(longest_ms, until - Date.now())), signal);
     if (!attempt.ok && attempt.error.info) round.answered += 1;

@@ -64,9 +64,8 @@ class ParleyApp implements RunningApp {
     this.keeper = new SessionKeeper(platform.keyValue, this.caller, async (account, what) => {
       const store = await this.store;
       await store.forgetKept(account);
-      if (what === 'read') return;
-      forgetDrafts(platform.keyValue, account);
-      await store.forgetOutbox(account);
+      if (what === 'everything') forgetDrafts(platform.keyValue, account);
+      for (const entry of await store.list(account)) if (what === 'everything' || entry.files) await store.update(entry.sequence, () => undefined);
     });
     this.session = this.keeper.session;
     this.access = createAccess(this.caller, this.session);

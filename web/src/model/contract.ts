@@ -2,6 +2,7 @@
 // `createApp()` of model/app.ts makes the one App of a page.
 import type { ReadonlySignal, Signal } from '@preact/signals';
 
+import type { ShownFile, Tray } from './files/contract';
 import type { Room, Team } from './team';
 
 // Of a message of one's own. queued: waits in the outbox (offline, or others are before it). sending: the first attempt
@@ -39,6 +40,8 @@ export interface ShownMessage {
   readonly canRetry?: boolean; // failed, and `retry` makes sense
   readonly sender?: string; // once it is committed
   readonly replyTo?: Quoted | undefined;
+  readonly files?: readonly ShownFile[];
+  readonly hasOnlyFiles?: boolean; // then `body` is their names
   readonly edited?: boolean;
   readonly retracted?: boolean;
   readonly pinned?: boolean;
@@ -104,13 +107,14 @@ export interface Timeline {
   jumpToNewest(): Promise<void>;
   jumpToFirstUnread(): Promise<void>; // the window goes to the first unseen message, and newLineBefore with it
   jumpTo(id: bigint): Promise<Outcome>; // the window goes to this message, however old; after the first load
-  send(body: string, replyTo?: Quoted): void; // empties the draft; trimmed of nothing; nothing happens for an empty body
+  send(body: string, replyTo?: Quoted): void; // empties draft and tray; trimmed of nothing; nothing happens if both are empty
   retry(key: string): void; // with the same request_id, where the outcome is unknown
   discard(key: string): void; // takes a failed or queued one out of the outbox
   remove(keys: readonly string[]): Promise<Outcome>; // from one's own view
   seen(ids: readonly bigint[]): void; // in view in a focused window: marks read in batches, unless the setting is off
   skipUnread(): void; // all that is unseen counts as seen
   readonly draft: Signal<string>; // kept per conversation: through failover, reload and in two tabs
+  readonly tray: Tray;
   close(): void;
 }
 

@@ -6,6 +6,7 @@ import { ConversationSchema, ListConversationsResponseSchema, MessageService, ty
 import type { ConversationRow } from './contract';
 import { newerCopy } from './copies';
 import type { Feed } from './feed';
+import { textOf } from './outbox_steps';
 import { dateOf, positionAsOf, type Read, type Reading } from './reading';
 import type { OutboxEntry, Store } from './store';
 
@@ -220,7 +221,7 @@ export class Conversations {
         peer: each.peer,
         ...(peerId === undefined ? {} : { peerId }),
         peerGone: each.peerGone,
-        lastLine: lastLine(newest?.body ?? each.lastMessage?.body ?? ''),
+        lastLine: lastLine(textOf(newest) ?? each.lastMessage?.body ?? ''),
         ...(lastAt ? { lastAt } : {}),
         lastMine: newest !== undefined || each.lastMessage?.senderId === this.world.account,
         unread: unread.get(each.id) ?? 0,
@@ -233,7 +234,7 @@ export class Conversations {
       peer,
       ...(entries[0]?.recipientId === undefined ? {} : { peerId: BigInt(entries[0].recipientId) }),
       peerGone: false,
-      lastLine: lastLine(entries.at(-1)?.body ?? ''),
+      lastLine: lastLine(textOf(entries.at(-1)) ?? ''),
       lastMine: true,
       unread: 0,
       queued: countWaiting(entries),

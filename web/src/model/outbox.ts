@@ -1,6 +1,7 @@
 // The outbox: what was written and is not known to be committed. An entry is stored before it is tried and leaves only
 // when its outcome is known; one tab sends for all, in order, one at a time, each always under the request_id of its
-// first attempt. So every message arrives once, in order, through reloads, lost answers and changes of tab.
+// first attempt. So every message arrives once, in order, through reloads, lost answers and changes of tab. A message with
+// files takes its turn once they are uploaded.
 import { computed, effect, signal, type ReadonlySignal } from '@preact/signals';
 import { toBinary } from '@bufbuild/protobuf';
 
@@ -8,9 +9,11 @@ import { MessageSchema, MessageService, type Message } from '../gen/parley/v1/ap
 import { pause, type Caller } from '../api/caller';
 import { isFinal, isRefused, isSessionEnd, type AttemptError } from '../api/errors';
 import { WriteProgress } from '../api/write_progress';
-import { isBegunElsewhere, take } from './outbox_steps';
+import { abandon } from './files/upload';
+import { Uploads } from './files/uploads';
+import { awaitsFiles, isBegunElsewhere, isSendable, take } from './outbox_steps';
 import { plainWords } from './reading';
-import type { OutboxEntry, Store } from './store';
+import type { Attachment, Change, OutboxEntry, OutboxFile, Store } from './store';
 import type { Tabs } from './tabs';
 
 const kFirstAttempt_ms = 2_500;
@@ -37,6 +40,9 @@ export class Outbox {
   // By request_id: the keys of what was written here, which its message goes on with when it is committed. Every tab knows them before
   // the message can come, however late it reads what is stored.
   readonly keys = new Map<string, string>();
+  // By request_id, too: the answer to a send does not name its files.
+  readonly files = new Map<string, readonly OutboxFile[]>();
+  readonly uploads: Uploads;
   readonly waiting = computed(() => this.entries.value.filter((entry) => entry.state !== 'failed').length);
   private readonly over = new AbortController();
   private isPumping = false;
@@ -45,6 +51,7 @@ export class Outbox {
   private shownLoad = 0;
 
   constructor(private readonly world: OutboxWorld) {
+    this.uploads = new Uploads(world, () => this.changed());
     world.tabs.listen((message) => {
       if (message.kind !== 'outbox') return;
       if (message.begun) this.keys.set(message.begun.requestId, message.begun.key);
@@ -57,6 +64,7 @@ export class Outbox {
       effect(() => {
         if (world.tabs.isLeader.value && world.mayTry.value && this.entries.value.length > 0) void this.pump();
       }),
+      effect(() => { this.uploads.workOn(world.tabs.isLeader.value && world.mayTry.value ? this.entries.value : []); }),
     ];
   }
 
@@ -67,13 +75,15 @@ export class Outbox {
   close(): void {
     this.over.abort();
     for (const stop of this.stops) stop();
+    this.uploads.workOn([]);
   }
 
-  async add(recipient: string, recipientId: bigint | undefined, body: string, more: Pick<OutboxEntry, 'roomId' | 'replyTo'> = {}): Promise<void> {
+  async add(recipient: string, recipientId: bigint | undefined, body: string, more: Pick<OutboxEntry, 'roomId' | 'replyTo'> = {}, attachments?: readonly Attachment[]): Promise<void> {
     const key = `o${crypto.getRandomValues(new Uint32Array(3)).join('-')}`;
     const { account, store } = this.world;
     const id = recipientId === undefined ? {} : { recipientId: recipientId.toString() };
-    await store.add({ key, account, recipient, ...id, ...more, body, state: 'queued' });
+    const files = attachments && { files: attachments.map(({ facts }) => facts) };
+    await store.add({ key, account, recipient, ...id, ...more, ...files, body, state: 'queued' }, attachments);
     await this.changed();
   }
 
@@ -82,7 +92,10 @@ export class Outbox {
   }
 
   async discard(key: string): Promise<void> {
-    await this.change(key, (entry) => take('discard', entry));
+    const { before, after } = await this.change(key, (entry) => take('discard', entry)) ?? {};
+    // One that failed for good may have been sent all the same, and then needs its files.
+    if (after || before?.canRetry === false) return;
+    for (const { id } of before?.files ?? []) if (id !== undefined) abandon(this.world.caller, id);
   }
 
   // The feed showed a message of one's own: whatever became of the answer, it is committed.
@@ -91,11 +104,12 @@ export class Outbox {
     if (entry) await this.change(entry.key, () => undefined);
   }
 
-  private async change(key: string, change: (entry: OutboxEntry) => OutboxEntry | undefined): Promise<void> {
+  private async change(key: string, change: (entry: OutboxEntry) => OutboxEntry | undefined): Promise<Change | undefined> {
     const entry = this.entries.value.find((each) => each.key === key);
-    if (!entry) return;
-    await this.world.store.update(entry.sequence, change);
+    if (!entry) return undefined;
+    const result = await this.world.store.update(entry.sequence, change);
     await this.changed();
+    return result;
   }
 
   private async changed(sent?: Message): Promise<void> {
@@ -116,7 +130,11 @@ export class Outbox {
     const entries = await this.world.store.list(this.world.account);
     if (load < this.shownLoad || this.over.signal.aborted) return;
     this.shownLoad = load;
-    for (const entry of entries) if (entry.requestId !== undefined) this.keys.set(entry.requestId, entry.key);
+    for (const { requestId, key, files } of entries) {
+      if (requestId === undefined) continue;
+      this.keys.set(requestId, key);
+      if (files) this.files.set(requestId, files);
+    }
     this.entries.value = entries;
   }
 
@@ -131,14 +149,14 @@ export class Outbox {
       while (this.mayGoOn) {
         // From the store, not from what this tab last saw: another tab may have added or discarded.
         const entries = await this.world.store.list(this.world.account);
-        const next = entries.find((entry) => entry.state !== 'failed');
+        const next = entries.find(isSendable);
         if (!next || !(await this.send(next))) break;
       }
     } finally {
       this.isPumping = false;
     }
     // What changed while the last entry was being settled.
-    if (this.mayGoOn && this.entries.peek().some((entry) => entry.state !== 'failed')) {
+    if (this.mayGoOn && this.entries.peek().some(isSendable)) {
       await pause(kFirstPause_ms, this.over.signal);
       void this.pump();
     }
@@ -161,7 +179,8 @@ export class Outbox {
       if (attempt.info?.reason === 'NO_LEADER') this.world.onNoLeader();
       if (isSessionEnd(attempt)) break;
       if (next === 'stop') {
-        await this.fail(current, attempt, progress.isUnknown);
+        if (attempt.info?.reason === 'FILE_NOT_FOUND' && isFinal(attempt)) await this.uploadAgain(current);
+        else await this.fail(current, attempt, progress.isUnknown);
         return true;
       }
       if (next === 'again_with_new_id') {
@@ -183,12 +202,13 @@ export class Outbox {
       const madeId = this.world.caller.requestIds.make();
       const alone = progress.isUnknown ? 'ask' : 'try';
       const { before, after } = await this.world.store.update(entry.sequence, (stored) => {
+        if (awaitsFiles(stored)) return stored;
         const begun = take(isBegunElsewhere(stored, own) ? 'join' : alone, stored);
         return begun && begun.state !== 'failed' && begun.requestId === undefined ? { ...begun, requestId: madeId } : begun;
       });
       if (before && isBegunElsewhere(before, own)) progress.isUnknown = true;
-      if (after && after === before && after.state !== 'failed') return after;
-      if (!after || after.state === 'failed') {
+      if (after && after === before && isSendable(after)) return after;
+      if (!after || !isSendable(after)) {
         await this.changed();
         return undefined;
       }
@@ -238,6 +258,7 @@ export class Outbox {
       ...(entry.roomId === undefined ? { recipient: entry.recipient } : { roomId: BigInt(entry.roomId) }),
       replyTo: entry.replyTo?.messageId ?? 0n,
       body: entry.body,
+      fileIds: entry.files?.map(({ id = 0n }) => id) ?? [],
       requestId: entry.requestId ?? '',
       recipientId: BigInt(entry.recipientId ?? 0),
     };
@@ -251,6 +272,15 @@ export class Outbox {
     await this.world.store.update(entry.sequence, () => undefined);
     await this.changed(message);
     return 'committed';
+  }
+
+  // A file expired while its message waited. That is decided for this request_id, so another one cannot double the message.
+  private async uploadAgain(entry: OutboxEntry): Promise<void> {
+    await this.world.store.update(entry.sequence, (stored) => {
+      const { requestId, files = [], ...rest } = stored;
+      return requestId === entry.requestId ? { ...rest, state: 'queued', files: files.map((file) => ({ ...file, isWritten: false })) } : stored;
+    });
+    await this.changed();
   }
 
   private async fail(entry: OutboxEntry, error: AttemptError, isUnknown: boolean): Promise<void> {

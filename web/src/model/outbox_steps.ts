@@ -1,5 +1,6 @@
 // What becomes of an entry of the outbox, which all tabs share: one step at a time, each in one transaction on what is stored.
 // "sending" is said by one tab alone, of a request_id that nobody else has begun with; whoever joins says "asking" first.
+import { namesOf } from './files/facts';
 import type { OutboxEntry } from './store';
 
 type State = OutboxEntry['state'];
@@ -25,6 +26,13 @@ export const kNext: Readonly<Record<State, Readonly<Record<Step, State | 'gone'>
 // `own`: the request_ids under which this tab has begun.
 export const isBegunElsewhere = (entry: OutboxEntry, own: ReadonlySet<string>): boolean =>
   (entry.state === 'sending' || entry.state === 'asking') && !own.has(entry.requestId ?? '');
+
+export const awaitsFiles = ({ state, files = [] }: OutboxEntry): boolean => state === 'queued' && files.some((file) => !file.isWritten);
+
+export const isSendable = (entry: OutboxEntry): boolean => entry.state !== 'failed' && !awaitsFiles(entry);
+
+// As its readers will get it.
+export const textOf = (entry: OutboxEntry | undefined): string | undefined => entry && (entry.body || namesOf(entry.files));
 
 // The same entry where nothing changes, undefined where it goes.
 export function take(step: Step, entry: OutboxEntry): OutboxEntry | undefined {

@@ -2,7 +2,7 @@
 import type { DescMessage, DescMethodUnary, MessageInitShape, MessageShape } from '@bufbuild/protobuf';
 
 import { CallError } from '../api/errors';
-import type { Caller } from '../api/caller';
+import type { Caller, CallOptions } from '../api/caller';
 import type { AsOf } from '../gen/parley/v1/api_pb';
 import type { Outcome } from './contract';
 
@@ -15,22 +15,23 @@ export const kNewest = 2n ** 64n; // behind every position
 export class Reading {
   constructor(
     private readonly caller: Caller,
-    private readonly isReadOnly: () => boolean,
+    readonly isReadOnly: () => boolean,
   ) {}
 
   async read<I extends DescMessage, O extends DescMessage>(
     method: DescMethodUnary<I, O>,
     request: (stale: boolean) => MessageInitShape<I>,
+    options: CallOptions = {},
   ): Promise<MessageShape<O>> {
     const { token } = this.caller;
     if (!this.isReadOnly()) {
       try {
-        return await this.caller.read(method, request(false), { timeout_ms: kFresh_ms, token });
+        return await this.caller.read(method, request(false), { timeout_ms: kFresh_ms, token, ...options });
       } catch (error) {
         if (!(error instanceof CallError) || error.kind !== 'unavailable') throw error;
       }
     }
-    return this.caller.read(method, request(true), { timeout_ms: kStale_ms, token });
+    return this.caller.read(method, request(true), { timeout_ms: kStale_ms, token, ...options });
   }
 
   // Every page of a list.
@@ -69,6 +70,10 @@ const kPlain: Readonly<Record<string, string>> = {
   DEADLINE_EXCEEDED: kTryLater, LEADER_LOST: kTryLater, GIVEN_UP: kTryLater,
   DISK_FULL: "There is no room for anything new right now. What is here can be read.",
   NO_SUCH_METHOD: kAfterUpgrade, UPGRADE_UNFINISHED: kAfterUpgrade,
+  FILE_NOT_FOUND: 'This file was deleted.',
+  ACCOUNT_FULL: 'Your space for files is used up. You can delete some in Settings.',
+  CLUSTER_FULL: "This chat's space for files is used up. An admin can raise the limit.",
+  NO_ROOM_FOR_FILES: 'The servers have no room for files right now. Text can still be sent.',
   ROOM_NOT_FOUND: 'There is no such room, or it is private and you are not in it.',
   ACCOUNT_NOT_FOUND: 'Nobody here has this name.',
   RECIPIENT_NOT_FOUND: 'This person has no account any more.',

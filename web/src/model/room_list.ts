@@ -6,6 +6,7 @@ import type { ConversationRow } from './contract';
 import { countWaiting, lastLine } from './conversations';
 import type { Feed } from './feed';
 import { Kept } from './kept';
+import { textOf } from './outbox_steps';
 import { dateOf, earlier, isBeforeUpgrade, kNewest, positionAsOf, type Read, type Reading } from './reading';
 import { lay, roomIdOf, seated, withSeat, type Seated } from './seats';
 import type { OutboxEntry, Store } from './store';
@@ -106,7 +107,7 @@ export class RoomList {
       peer: `#${room.name}`,
       peerGone: false,
       room: roomOf(room, seat),
-      lastLine: lastLine(waiting.at(-1)?.body ?? last?.text ?? room.topic),
+      lastLine: lastLine(textOf(waiting.at(-1)) ?? last?.text ?? room.topic),
       ...(lastAt && { lastAt }),
       ...(last && { lastSender: last.sender }),
       lastMine: waiting.length > 0 || last?.senderId === this.world.account,

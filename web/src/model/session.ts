@@ -25,7 +25,7 @@ export class SessionKeeper {
   constructor(
     private readonly keyValue: KeyValue,
     private readonly caller: Caller,
-    // What this browser keeps of an account: what was read for it, or (it is gone) everything.
+    // What this browser keeps of an account: what was read for it and its unsent files, or (it is gone) everything.
     private readonly forget: (account: string, what: 'read' | 'everything') => Promise<void>,
   ) {
     caller.onSessionEnd = (token) => {

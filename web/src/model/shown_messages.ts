@@ -1,19 +1,22 @@
 // Messages and what waits in the outbox, as the views see them.
 import type { Message } from '../gen/parley/v1/api_pb';
 import type { Mark, ShownMessage } from './contract';
+import { namesOf, shownFile } from './files/facts';
+import { textOf } from './outbox_steps';
 import { dateOf, kNewest } from './reading';
 import { mentions } from './seats';
-import type { OutboxEntry } from './store';
+import type { OutboxEntry, OutboxFile } from './store';
 
 export class ShownMessages {
   // The same message is the same object, so that a view draws again only what changed.
   private readonly made = new WeakMap<Message, ShownMessage>();
 
-  // `keys`: by request_id, those of messages that were written here.
+  // `keys`, `files`: by request_id, those of messages that were written here.
   constructor(
     private readonly account: bigint,
     private readonly keys: ReadonlyMap<string, string>,
     private readonly readUpTo: () => bigint = () => kNewest, // in a room
+    private readonly files?: ReadonlyMap<string, readonly OutboxFile[]>,
   ) {}
 
   keyOf(message: Message): string {
@@ -33,6 +36,7 @@ export class ShownMessages {
     const { details } = message;
     const mine = message.senderId === this.account;
     const at = dateOf(message.sentAt);
+    const files = details?.files.map(shownFile) ?? this.files?.get(message.requestId)?.map((file) => ({ id: 0n, ...file })) ?? [];
     const shown: ShownMessage = {
       key,
       id: message.id,
@@ -40,6 +44,7 @@ export class ShownMessages {
       mine,
       senderId: message.senderId,
       body: message.body,
+      ...(files.length > 0 && { files, hasOnlyFiles: message.body === '' || message.body === namesOf(files) }),
       ...(at ? { at } : {}),
       ...(mine ? { mark: message.read ? ('read' as const) : ('committed' as const) } : {}),
       unread,
@@ -64,7 +69,8 @@ export class ShownMessages {
       ...(entry.requestId === undefined ? {} : { requestId: entry.requestId }),
       mine: true,
       senderId: this.account,
-      body: entry.body,
+      body: textOf(entry) ?? '',
+      ...(entry.files && { files: entry.files.map((file, index) => ({ ...file, id: 0n, waits: { key: entry.key, index } })), hasOnlyFiles: entry.body === '' }),
       replyTo: entry.replyTo,
       mark,
       unread: false,

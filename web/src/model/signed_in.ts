@@ -8,6 +8,7 @@ import type { App } from './contract';
 import { Conversations } from './conversations';
 import { Drafts } from './drafts';
 import { Feed, type FeedHandler } from './feed';
+import { ClusterFiles } from './files/cluster_files';
 import { createMessages } from './message_acts';
 import { isRoom } from './names';
 import { Notifier } from './notifier';
@@ -53,6 +54,7 @@ export class SignedIn implements FeedHandler {
   private readonly rooms: RoomList;
   private readonly roomMarks: RoomMarks;
   private readonly profiles: Profiles;
+  private readonly files: ClusterFiles;
   private readonly tabs: Tabs;
   private readonly reading: Reading;
   private readonly readMarks: ReadMarks;
@@ -96,8 +98,10 @@ export class SignedIn implements FeedHandler {
     this.roomMarks = new RoomMarks(caller, this.feed.mayWrite, this.over.signal);
     this.rooms = new RoomList({ reading: this.reading, store, account, feed: this.feed, entries: () => this.outbox.entries.value, seen: () => this.roomMarks.seen.value });
     this.profiles = new Profiles(caller, this.reading, store, account);
+    this.files = new ClusterFiles(caller, this.reading, store, (key) => this.outbox.uploads.sentBytes.value.get(key) ?? 0);
     this.team = {
       me: account,
+      files: this.files,
       people: this.profiles,
       rooms: createRooms(caller, this.reading, this.rooms, this.profiles, () => this.look('rooms')),
       messages: createMessages(caller, this.reading, account),
@@ -118,6 +122,7 @@ export class SignedIn implements FeedHandler {
     this.unread.close();
     this.rooms.close();
     this.profiles.close();
+    this.files.close();
     this.feed.close();
     this.outbox.close();
     this.readMarks.close();
@@ -129,6 +134,7 @@ export class SignedIn implements FeedHandler {
   }
 
   open(peer: Peer): ConversationTimeline {
+    const draftName = isRoom(peer.name) ? `#${String(peer.conversationId)}` : peer.name; // a room may be renamed
     const timeline = new ConversationTimeline(
       {
         account: this.world.account,
@@ -142,7 +148,8 @@ export class SignedIn implements FeedHandler {
         roomMarks: this.roomMarks,
         unread: () => this.unread.counts.peek(),
         feed: this.feed,
-        draft: this.drafts.of(isRoom(peer.name) ? `#${String(peer.conversationId)}` : peer.name), // a room may be renamed
+        draft: this.drafts.of(draftName),
+        tray: this.files.trayOf(draftName),
         onClose: (closed) => { this.timelines.delete(closed); },
       },
       peer,

@@ -15,6 +15,7 @@ export type TabMessage =
   | { readonly kind: 'hello' } // a tab that opened, or woke: whoever leads says how the connection is
   // It changed. `begun`: what is about to be tried, under which request_id. `sent`: the message that was just committed.
   | { readonly kind: 'outbox'; readonly begun?: { readonly key: string; readonly requestId: string }; readonly sent?: Uint8Array }
+  | { readonly kind: 'upload'; readonly key: string; readonly sentBytes: number }
   | { readonly kind: 'trouble' } // a write met a cluster without a leader
   | { readonly kind: 'in_front' } // a message came while somebody looks at this tab
   | { readonly kind: 'beat' } // says only what every message of a leader says: that it leads
@@ -110,8 +111,8 @@ export class Tabs {
   }
 
   private enter(): void {
-    // Apart from tabs that still run a page without rooms: their stream lacks events, so none of them may lead this one.
-    this.channel = this.platform.channel(`parley.tabs.all.${this.account}`);
+    // Apart from tabs that still run an older page: they miss events and upload nothing, so none of them may lead this one.
+    this.channel = this.platform.channel(`parley.tabs.files.${this.account}`);
     this.channel.onMessage = (letter) => { this.hear(letter as Letter); };
     for (const woke of this.wakers) woke();
   }

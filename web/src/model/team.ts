@@ -2,12 +2,14 @@
 import type { ReadonlySignal } from '@preact/signals';
 
 import type { Listed, Outcome, Person, Quoted, ShownMessage } from './contract';
+import type { Files } from './files/contract';
 
 export interface Profile extends Person {
   readonly displayName: string; // may be empty, and is not unique
   readonly about: string;
   readonly online: boolean;
   readonly gone: boolean;
+  readonly pictureId: bigint; // 0: none
 }
 
 export interface People {
@@ -31,6 +33,7 @@ export interface Room extends RoomSettings {
   readonly owner: boolean; // oneself
   readonly muted: boolean;
   readonly mentions: number;
+  readonly pictureId: bigint;
 }
 
 export interface RoomMember extends Profile {
@@ -83,6 +86,7 @@ export interface Team {
   readonly people: People;
   readonly rooms: Rooms;
   readonly messages: Messages;
+  readonly files: Files;
 }
 
 export const kEditTime_ms = 86_400_000;

@@ -11,6 +11,7 @@ import { kMaxShownMessages, type Outcome, type Quoted, type ShownMessage, type T
 import { peerOf, type Conversations } from './conversations';
 import { Excerpt } from './excerpt';
 import type { Feed } from './feed';
+import type { DraftTray } from './files/tray';
 import { MessageWindow } from './message_window';
 import { isRoom } from './names';
 import type { Outbox } from './outbox';
@@ -19,7 +20,7 @@ import { done, earlier, failure, finished, kNewest, plainWords, positionAsOf, ty
 import type { RoomList } from './room_list';
 import type { RoomMarks } from './room_marks';
 import { ShownMessages } from './shown_messages';
-import type { OutboxEntry, Store } from './store';
+import type { Attachment, OutboxEntry, Store } from './store';
 
 const kPageSize = 50;
 const kMostPageSize = 500;
@@ -43,6 +44,7 @@ export interface TimelineWorld {
   readonly unread: () => ReadonlyMap<bigint, number>;
   readonly feed: Pick<Feed, 'since' | 'hasAllSince'>;
   readonly draft: Signal<string>;
+  readonly tray: DraftTray;
   readonly onClose: (timeline: ConversationTimeline) => void;
 }
 
@@ -61,6 +63,7 @@ export class ConversationTimeline implements Timeline {
   readonly error = signal<string | null>(null);
   readonly newLineBefore = signal<string | null>(null);
   readonly draft: Signal<string>;
+  readonly tray: DraftTray;
   readonly peerId = signal<bigint | undefined>(undefined);
   private readonly window = signal(MessageWindow.empty);
   private readonly excerpt: Excerpt; // shown in place of the window, while it has one
@@ -91,9 +94,10 @@ export class ConversationTimeline implements Timeline {
   ) {
     this.peer = signal(peer.name);
     this.draft = world.draft;
+    this.tray = world.tray;
     this.roomId = isRoom(peer.name) ? peer.conversationId : undefined;
     const readUpTo = computed(() => world.rooms.seat(this.roomId ?? 0n)?.readUpTo ?? kNewest);
-    this.shown = new ShownMessages(world.account, world.outbox.keys, () => readUpTo.value);
+    this.shown = new ShownMessages(world.account, world.outbox.keys, () => readUpTo.value, world.outbox.files);
     this.excerpt = new Excerpt({
       end: this.window,
       page: (beyondId, newestFirst, pageSize) => this.page('', pageSize, beyondId, newestFirst),
@@ -496,11 +500,17 @@ export class ConversationTimeline implements Timeline {
   // ---- acts ----
 
   send(body: string, replyTo?: Quoted): void {
-    if (body === '') return;
+    const hasFiles = this.tray.files.length > 0;
+    if (body === '' && !hasFiles) return;
     this.draft.value = '';
     void this.jumpToNewest();
     const more = { ...(this.roomId !== undefined && { roomId: this.roomId.toString() }), ...(replyTo && { replyTo }) };
-    this.world.outbox.add(this.peer.peek(), this.peerId.peek(), body, more).catch(() => {
+    const add = (attachments?: readonly Attachment[]) => this.world.outbox.add(this.peer.peek(), this.peerId.peek(), body, more, attachments);
+    if (hasFiles) {
+      void this.tray.handOver(add).then((isKept) => { if (!isKept) this.draft.value = body + this.draft.peek(); });
+      return;
+    }
+    add().catch(() => {
       // It was not kept, so it was not sent: the text is given back.
       this.draft.value = body;
       this.error.value = 'The browser could not save this message, so it was not sent. Try again.';

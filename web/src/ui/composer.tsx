@@ -3,6 +3,7 @@ import { useEffect, useLayoutEffect, useRef } from 'preact/hooks';
 import { useAction } from './asking';
 import { exactNow } from './clock';
 import { IconButton, Problem } from './controls';
+import { AttachButtons, StagedFiles } from './files/staging';
 import { CloseIcon, EditIcon, ReadIcon, ReplyIcon, SendIcon } from './icons';
 import { isBlank } from './lib/blank';
 import { bodySize } from './lib/bytes';
@@ -77,9 +78,11 @@ export function Composer({ timeline, room, actions, rules }: MessageListProps) {
   const saving = useAction();
   const saved = useRef<Task | null>(null);       // whose problem that is
   const over = bodySize(draft).kind === 'over';
-  const empty = isBlank(draft);
+  const tray = task?.edited ? undefined : timeline.tray;
+  const empty = isBlank(draft) && !tray?.items.value.some(({ isLeaving }) => !isLeaving);
   const verb = task?.edited ? 'Save' : 'Send';
 
+  const writeOn = (): void => { if (!isTouch()) input.current?.focus(); };
   const endTask = (): void => { if (actions.task.peek() === task) actions.task.value = null; input.current?.focus(); };
   const send = (): void => {
     if (empty || over) return;
@@ -88,7 +91,7 @@ export function Composer({ timeline, room, actions, rules }: MessageListProps) {
       saving.run(() => messages.edit(task.about.messageId, draft), endTask);
       return;
     }
-    timeline.send(withLineBreaks(draft), task?.about);
+    timeline.send(isBlank(draft) ? '' : withLineBreaks(draft), task?.about);
     endTask();
   };
   const takesForTask = ({ key, altKey }: KeyboardEvent): boolean => {
@@ -117,12 +120,14 @@ export function Composer({ timeline, room, actions, rules }: MessageListProps) {
     <form class="composer" aria-label="Write a message" onSubmit={(event) => { event.preventDefault(); send(); }}>
       {task && saved.current === task && <Problem text={saving.problem} />}
       {task && <TaskLine task={task} cancel={endTask} />}
+      {tray && <StagedFiles tray={tray} done={writeOn} />}
       <div class={over ? 'composer-box composer-over' : 'composer-box'}>
         {mentioning.list}
         <textarea ref={input} rows={1} value={draft} dir="auto" enterkeyhint={isTouch() ? 'enter' : 'send'} aria-label={`Message to ${timeline.peer.value}`} aria-describedby={task ? 'composer-task composer-note' : 'composer-note'} aria-invalid={over}
           placeholder={connection === 'live' || connection === 'connecting' ? `Message ${timeline.peer.value}` : 'Keep writing. It will be sent later.'}
           onKeyDown={keys} onInput={({ currentTarget: box }) => { text.value = typedText(box); mentioning.typedAt(box.selectionEnd); }}
           onBlur={mentioning.close} onClick={mentioning.close} {...mentioning.attributes} />
+        {tray && <AttachButtons tray={tray} done={writeOn} peer={timeline.peer.value} hasCamera={isTouch()} />}
         <button type="submit" class="send" aria-label={verb} data-tip={isTouch() ? verb : `${verb} (Enter)`} disabled={empty || over}>{task?.edited ? <ReadIcon /> : <SendIcon />}</button>
       </div>
       <div class="composer-note" id="composer-note" aria-live="polite"><Note draft={draft} /></div>

@@ -7,7 +7,9 @@ import { Beginning } from './beginning';
 import { Composer } from './composer';
 import { Avatar, Name } from './avatar';
 import { IconButton } from './controls';
-import { BackIcon, ClusterIcon, Logo, PeopleIcon, PinIcon } from './icons';
+import { SharedFiles } from './files/shared';
+import { Viewer } from './files/viewer';
+import { BackIcon, ClusterIcon, FileIcon, Logo, PeopleIcon, PinIcon } from './icons';
 import { kCommandKey } from './lib/keys';
 import { rulesOf } from './lib/powers';
 import { roomSummary } from './lib/words';
@@ -32,25 +34,28 @@ function Head({ timeline, room }: MessageListProps) {
   return (
     <header class="bar">
       <button type="button" class="icon-button only-narrow" aria-label="Back to the conversations" onClick={() => { view.closeConversation(); }}><BackIcon /></button>
-      <Avatar {...peer} size={32} gone={gone} locked={room?.byInvitation} />
+      <Avatar {...peer} size={32} gone={gone} room={room} />
       <div class="bar-title">
         <h2><Name {...peer} /></h2>
         <div class="bar-sub">{state}{state !== '' && about !== '' && ' · '}<bdi>{about}</bdi></div>
       </div>
       {timeline.conversationId.value !== undefined && <IconButton label="Pinned messages" click={() => { view.dialog.value = 'pins'; }}><PinIcon /></IconButton>}
+      {timeline.conversationId.value !== undefined && <IconButton label="Pictures and files" click={() => { view.dialog.value = 'files'; }}><FileIcon /></IconButton>}
       {room && <IconButton label="Members and details" click={() => { view.dialog.value = 'room'; }}><PeopleIcon /></IconButton>}
       <button type="button" class="icon-button" aria-label="Cluster" data-tip="The cluster" aria-pressed={view.clusterShown.value} onClick={() => { view.toggleCluster(); }}><ClusterIcon /></button>
     </header>
   );
 }
 
-function OwnDialog({ timeline, room }: MessageListProps) {
+function OwnDialog({ timeline, room, actions: { viewed } }: MessageListProps) {
   const conversationId = timeline.conversationId.value;
   const { dialog } = useView();
   // Else it would open again over the next conversation.
-  useEffect(() => () => { if (['pins', 'room', 'add_people'].includes(dialog.peek() ?? '')) dialog.value = null; }, [dialog]);
+  useEffect(() => () => { if (['pins', 'files', 'room', 'add_people'].includes(dialog.peek() ?? '')) dialog.value = null; }, [dialog]);
+  if (viewed.value) return <Viewer first={viewed.value} among={timeline.messages.peek().flatMap(({ files = [] }) => files)} close={() => { viewed.value = null; }} />;
   switch (dialog.value) {
     case 'pins': return conversationId === undefined ? null : <Pins conversationId={conversationId} />;
+    case 'files': return conversationId === undefined ? null : <SharedFiles conversationId={conversationId} />;
     case 'room': return room ? <RoomDetails room={room} /> : null;
     case 'add_people': return room ? <AddPeople room={room} /> : null;
     default: return null;

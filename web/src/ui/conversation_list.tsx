@@ -35,7 +35,7 @@ function Row({ row }: { readonly row: ConversationRow }) {
           view.openRow(row);
         }}
       >
-        <Avatar name={row.peer} id={row.peerId} locked={room?.byInvitation} size={40} gone={row.peerGone} />
+        <Avatar name={row.peer} id={row.peerId} room={room} size={40} gone={row.peerGone} />
         <span class="row-name">
           <Name name={row.peer} id={row.peerId} />{quiet && <span class="row-self"> ({quiet})</span>}
           {room?.byInvitation && <span class="vh">, private</span>}

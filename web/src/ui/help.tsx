@@ -16,6 +16,8 @@ const keys: readonly { readonly keys: readonly string[]; readonly does: string }
   { keys: ['Ctrl', 'Enter'], does: 'Send from a tablet, where Enter makes a new line' },
   { keys: ['↑'], does: 'Edit your last message, while you have typed nothing' },
   { keys: ['↑', '↓'], does: 'Go from message to message; Tab reaches the buttons of one' },
+  { keys: [kCommandKey, 'V'], does: 'Attach a copied screenshot or file' },
+  { keys: ['←', '→'], does: 'Go from picture to picture, while one is open' },
   { keys: ['Esc'], does: 'Close what is open, or go to the newest message' },
   { keys: ['?'], does: 'This help' },
 ];

@@ -4,6 +4,7 @@ import type { ShownMessage } from '../model/contract';
 import { Avatar, Name } from './avatar';
 import { Body } from './body';
 import { exactNow } from './clock';
+import { Attached, UploadProgress } from './files/attached';
 import { CloseIcon, CopyIcon, DeleteIcon, EditIcon, MarkDrawing, MoreIcon, PinIcon, ReactIcon, ReplyIcon } from './icons';
 import { endsRightToLeft } from './lib/direction';
 import { withLineBreaks } from './lib/line_breaks';
@@ -40,7 +41,7 @@ function Meta({ message }: { readonly message: ShownMessage }) {
 }
 
 function Tools({ message, active, actions, rules }: MessageProps) {
-  const isWaiting = message.mark === 'queued';
+  const isWaiting = message.mark === 'queued' && !message.files; // an upload has its own button
   const may = powersOver(message, rules, exactNow());
   const tool = (label: string, icon: ComponentChild, kind: string, act: (near: DOMRect) => void, tip = label) => (
     <button type="button" class={`icon-button ${kind}`} tabIndex={active ? 0 : -1} aria-label={label} data-tip={tip} onClick={(event) => { act(event.currentTarget.getBoundingClientRect()); }}>{icon}</button>
@@ -77,8 +78,9 @@ function Notes({ message, active, actions, rules }: MessageProps) {
   );
 }
 
-// Under what did not go through: why, and what can be done.
+// Under what is not through: how far it is or why not, and what can be done.
 function After({ message, actions }: Pick<MessageProps, 'message' | 'actions'>) {
+  if (message.files && message.mark === 'queued') return <UploadProgress message={message} cancel={() => { actions.discard(message.key); }} />;
   if (message.mark !== 'failed') return null;
   return (
     <div class="after">
@@ -94,7 +96,7 @@ function MessageView(props: MessageProps) {
   const { mentions, replyTo, senderId } = message;
   const mentioned = [...useProfiles(mentions?.ids ?? []).map(({ name }) => name), ...(mentions?.all ? ['all'] : [])];
   const isSigned = rules.inRoom && !message.mine;
-  const body = withLineBreaks(message.body);
+  const body = message.hasOnlyFiles ? '' : withLineBreaks(message.body);
   const classes = ['message'];
   if (message.mine) classes.push('message-mine');
   if (isSigned) classes.push('message-signed');
@@ -111,7 +113,8 @@ function MessageView(props: MessageProps) {
         <div class={endsRightToLeft(body) ? 'bubble bubble-rtl' : 'bubble'}>
           {!(isSigned && beginsGroup) && <span class="vh">{sender}: </span>}
           {replyTo && <button type="button" class="quote" tabIndex={active ? 0 : -1} onClick={() => { actions.jump(replyTo.messageId); }}><span class="vh">In reply to </span><Quote of={replyTo} /></button>}
-          <Body text={body.trimEnd()} time={clockLabel(message.at ?? exactNow())} active={active} mentioned={mentioned} />
+          {message.files && <Attached files={message.files} active={active} view={actions.view} />}
+          {!message.hasOnlyFiles && <Body text={body.trimEnd()} time={clockLabel(message.at ?? exactNow())} active={active} mentioned={mentioned} />}
           <Meta message={message} />
         </div>
         <Tools {...props} />

@@ -1,6 +1,7 @@
 // What the tools of a message do, and what they leave open in a conversation: a dialog, or a task for the composer.
 import { signal, type Signal } from '@preact/signals';
 import type { Outcome, Quoted, ShownMessage, Timeline } from '../model/contract';
+import type { ShownFile } from '../model/files/contract';
 import type { Messages } from '../model/team';
 import { copyText } from './lib/copy';
 import { withLineBreaks } from './lib/line_breaks';
@@ -20,16 +21,19 @@ const quoted = ({ id = 0n, sender = '', senderId, body }: ShownMessage): Quoted 
 export function actionsFor(view: View, messages: Messages, timeline: Timeline) {
   const asked = signal<Asked | null>(null);
   const task = signal<Task | null>(null);
+  const viewed = signal<ShownFile | null>(null);
   const tell = (acting: Promise<Outcome>, success = ''): void => { void acting.then((outcome) => { view.say(outcome.ok ? success : outcome.message); }); };
   return {
     asked,
     task,
+    viewed,
+    view: (file: ShownFile) => { viewed.value = file; },
     ask: (what: Asked['what'], message: ShownMessage, near?: DOMRect) => { asked.value = { what, message, near }; },
     copy: (message: ShownMessage) => {
       void copyText(withLineBreaks(message.body)).then((isCopied) => { view.say(isCopied ? 'Copied.' : 'The browser does not let the page copy. Select the text instead.'); });
     },
     reply: (message: ShownMessage) => { task.value = { about: quoted(message) }; },
-    edit: (message: ShownMessage) => { task.value = { about: quoted(message), edited: signal(message.body) }; },
+    edit: (message: ShownMessage) => { task.value = { about: quoted(message), edited: signal(message.hasOnlyFiles ? '' : message.body) }; },
     react: ({ id = 0n, reactions }: ShownMessage, emoji: string) => { tell(messages.react(id, emoji, !reactions?.some((each) => each.emoji === emoji && each.mine))); },
     pin: ({ id = 0n, pinned }: ShownMessage) => { tell(messages.pin(id, !pinned), pinned ? 'Unpinned.' : 'Pinned.'); },
     retract: ({ id = 0n }: ShownMessage) => { tell(messages.retract(id), 'Deleted for everyone.'); },

@@ -8,6 +8,7 @@ import { ClusterPane } from './cluster';
 import { ListPane } from './conversation_list';
 import { MainPane } from './conversation';
 import { Door, TicketInside } from './door';
+import { filesOf } from './files/choosing';
 import { Help } from './help';
 import { isChoosing, isLetter, isQuestionMark, isText } from './lib/keys';
 import { nextUnread } from './lib/match';
@@ -63,13 +64,11 @@ function handleKey(view: View, event: KeyboardEvent): void {
   }
 }
 
-// Where files are pasted or dropped a browser does nothing, or opens them in place of the page. Office programs bring a picture of
-// their text with it.
+// Files that no composer took: a browser would open them in place of the page.
 function refuseFiles(view: View, event: ClipboardEvent | DragEvent): void {
-  const data = 'dataTransfer' in event ? event.dataTransfer : event.clipboardData;
-  if (!data?.types.includes('Files') || data.types.includes('text/plain')) return;
+  if (event.defaultPrevented || !filesOf(event)) return;
   event.preventDefault();
-  if (event.type !== 'dragover') view.say('Only text can be sent.');
+  if (event.type !== 'dragover') view.say('Files can be attached where you write a new message.');
 }
 
 // iPhones lay their keyboard over the page, and push its head out of sight.
@@ -99,9 +98,10 @@ function OpenDialog() {
     case 'search': return <Search />;
     case 'rooms': return <RoomBrowser />;
     case 'new_room': return <NewRoom />;
-    case 'room':                                 // these three belong to the open conversation
+    case 'room':                                 // these four belong to the open conversation
     case 'add_people':
     case 'pins':
+    case 'files':
     case null: return null;
   }
 }

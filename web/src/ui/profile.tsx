@@ -1,9 +1,11 @@
-// One's display name, and a line about oneself.
+// One's picture, display name, and a line about oneself.
 import { useState } from 'preact/hooks';
 import { useAction } from './asking';
+import { Avatar } from './avatar';
 import { Problem } from './controls';
 import { Dialog } from './dialog';
 import { Field } from './field';
+import { PictureChoice } from './files/picture_choice';
 import { useProfile, useTeam } from './team';
 import { useView } from './view';
 
@@ -16,6 +18,7 @@ export function ProfileForm({ saved }: { readonly saved?: () => void }) {
   const { displayName = '', about = '' } = { ...profile, ...typed };
   return (
     <form onSubmit={(event) => { event.preventDefault(); run(() => people.describe(typed), () => { setStored(typed); saved?.(); }); }}>
+      <PictureChoice pictureId={profile?.pictureId}>{saved && profile && <Avatar name={profile.name} id={me} size={40} />}</PictureChoice>
       <Field label="Display name" name="display-name" autocomplete="name" prose first={saved !== undefined} hint="Shown beside your account name. Any script will do."
         value={displayName} change={(value) => { setTyped({ ...typed, displayName: value }); }} />
       <Field label="About you" name="about" autocomplete="off" prose hint="One line: what you do, or when you are around." value={about} change={(value) => { setTyped({ ...typed, about: value }); }} />

@@ -22,7 +22,7 @@ function RoomEntry({ room }: { readonly room: Room }) {
   const open = (): void => { view.open(peerOfRoom(room)); };
   return (
     <li class="entry">
-      <Avatar name="#" size={32} locked={room.byInvitation} />
+      <Avatar name="#" size={32} room={room} />
       <div><b><bdi>{room.name}</bdi></b><p>{roomSummary(room)}{room.topic !== '' && <> · <bdi>{room.topic}</bdi></>}</p><Problem text={problem} /></div>
       <button type="button" class={isIn ? 'button button-small' : 'button button-small button-main'} aria-label={`${verb} ${room.name}`} onClick={() => { if (isIn) open(); else run(() => rooms.join(room.id), open); }}>{verb}</button>
     </li>

@@ -2,8 +2,10 @@
 import { useEffect, useState } from 'preact/hooks';
 import type { Room, RoomSettings } from '../model/team';
 import { useAction } from './asking';
+import { Avatar } from './avatar';
 import { Problem, SmallButton, Switch } from './controls';
 import { ConfirmDialog, Dialog } from './dialog';
+import { PictureChoice } from './files/picture_choice';
 import { RoomFields } from './room_browser';
 import { Members } from './room_members';
 import { useTeam } from './team';
@@ -16,6 +18,7 @@ function ForOwners({ room }: { readonly room: Room }) {
   return (
     <section class="section">
       <h3>For owners</h3>
+      <PictureChoice pictureId={room.pictureId} roomId={room.id}><Avatar name="#" room={room} size={40} /></PictureChoice>
       <form onSubmit={(event) => { event.preventDefault(); run(() => rooms.update(room.id, change), () => { setChange({}); }); }}>
         <RoomFields room={{ ...room, ...change }} change={(more) => { setChange({ ...change, ...more }); }} />
         <div class="dialog-actions"><button type="submit" class="button" disabled={Object.keys(change).length === 0}>Save changes</button></div>

@@ -4,6 +4,7 @@ import type { Theme } from '../model/contract';
 import { Choices, Problem, Switch } from './controls';
 import { Dialog } from './dialog';
 import { Field } from './field';
+import { FileSettings } from './files/space';
 import { Avatar } from './avatar';
 import { kPasswordRule, passwordProblem } from './lib/account_rules';
 import { NotificationSettings } from './notifications';
@@ -132,10 +133,12 @@ export function Settings() {
             <button type="button" class="button button-small" disabled={busy} onClick={() => { void logOut(); }}>{busy ? 'Logging out…' : 'Log out'}</button>
           </div>
           <Problem text={problem} />
+          {view.app.queuedCount.value > 0 && <p>Some messages are not sent yet. Logging out discards those with files.</p>}
           <ProfileForm />
         </section>
         <Appearance />
         <NotificationSettings />
+        <FileSettings />
         <section class="section">
           <h3>Where you are logged in</h3>
           <Sessions key={passwords} />

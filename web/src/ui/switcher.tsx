@@ -16,7 +16,7 @@ const kLongestPatience_ms = 1_000;
 const kMostToJoin = 5;
 const kGroups = ['Conversations', 'People', 'Rooms to join'] as const;
 
-interface Choice { readonly key: string; readonly peer: Peer; readonly note: string; readonly unread: number; readonly gone: boolean; readonly group: (typeof kGroups)[number] }
+interface Choice { readonly key: string; readonly peer: Peer; readonly room?: ConversationRow['room']; readonly note: string; readonly unread: number; readonly gone: boolean; readonly group: (typeof kGroups)[number] }
 
 interface Found {
   readonly pattern: string;                      // that this answers
@@ -65,7 +65,7 @@ function useChoices(pattern: string, people: readonly Person[]): Choice[] {
   const own = [...app.conversations.value].sort((a, b) => used_ms(b) - used_ms(a));
   const rows = matchingRows(own, pattern);
   const choices: Choice[] = rows.map((row) => ({
-    key: `row-${row.key}`, group: 'Conversations', unread: row.unread, gone: row.peerGone, note: row.peerGone ? 'Account deleted' : isSelf(row.peer) ? 'Notes to yourself' : '',
+    key: `row-${row.key}`, group: 'Conversations', room: row.room, unread: row.unread, gone: row.peerGone, note: row.peerGone ? 'Account deleted' : isSelf(row.peer) ? 'Notes to yourself' : '',
     peer: peerOfRow(row),
   }));
   const listed = new Set(rows.filter((row) => !row.peerGone).map((row) => row.peer));
@@ -75,7 +75,7 @@ function useChoices(pattern: string, people: readonly Person[]): Choice[] {
     choices.push({ key: `person-${String(person.id)}`, group: 'People', unread: 0, gone: false, note: isSelf(person.name) ? 'Notes to yourself' : '', peer: { name: person.name, id: person.id } });
   }
   const toJoin = known?.ok && pattern !== '' ? known.value.filter((room) => fits(room.name) && !own.some((row) => row.id === room.id)) : [];
-  for (const room of toJoin.slice(0, kMostToJoin)) choices.push({ key: `room-${String(room.id)}`, group: 'Rooms to join', unread: 0, gone: false, note: '', peer: peerOfRoom(room) });
+  for (const room of toJoin.slice(0, kMostToJoin)) choices.push({ key: `room-${String(room.id)}`, group: 'Rooms to join', room, unread: 0, gone: false, note: '', peer: peerOfRoom(room) });
   return choices;
 }
 
@@ -96,7 +96,7 @@ function OptionRow({ choice, id, chosen, pick, point }: { readonly choice: Choic
   useEffect(() => { if (chosen) element.current?.scrollIntoView({ block: 'nearest' }); }, [chosen]);
   return (
     <div ref={element} id={id} class="option" role="option" aria-selected={chosen} onClick={pick} onPointerMove={() => { if (!chosen) point(); }}>
-      <Avatar {...choice.peer} size={32} gone={choice.gone} />
+      <Avatar {...choice.peer} room={choice.room} size={32} gone={choice.gone} />
       <span class="option-name"><Name {...choice.peer} /></span>
       {choice.note !== '' && <span class="option-note">{choice.note}</span>}
       {choice.unread > 0 && <span class="badge" aria-label={`${String(choice.unread)} unread`}>{badgeText(choice.unread)}</span>}

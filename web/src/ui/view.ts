@@ -6,7 +6,7 @@ import { useContext } from 'preact/hooks';
 import type { App, ConversationRow } from '../model/contract';
 import { fragmentOf, placeOf, ticketOf, type Place, type Ticket } from './lib/place';
 
-export type DialogName = 'switcher' | 'settings' | 'help' | 'invitations' | 'people' | 'log' | 'profile' | 'search' | 'rooms' | 'new_room' | 'room' | 'add_people' | 'pins';
+export type DialogName = 'switcher' | 'settings' | 'help' | 'invitations' | 'people' | 'log' | 'profile' | 'search' | 'rooms' | 'new_room' | 'room' | 'add_people' | 'pins' | 'files';
 
 export interface Peer { readonly name: string; readonly id?: bigint; readonly conversationId?: bigint }
 

@@ -3,6 +3,7 @@ import { computed, signal, type Signal } from '@preact/signals';
 import type { Access, App, ClusterNode, ClusterView, Connection, ConversationRow, Mark, Outcome, PeopleSearch, Person, Session, ShownMessage, Theme, Timeline } from '../../src/model/contract';
 import { kMaxShownMessages } from '../../src/model/contract';
 import { lettersOf } from '../../src/model/names';
+import { DraftTray } from '../../src/model/files/tray';
 import type { Team } from '../../src/model/team';
 
 const ok: Outcome = { ok: true, value: undefined };
@@ -25,6 +26,7 @@ export class ScriptedTimeline implements Timeline {
   readonly error = signal<string | null>(null);
   readonly newLineBefore = signal<string | null>(null);
   readonly draft = signal('');
+  readonly tray = new DraftTray(refuse);
   readonly seenIds: bigint[] = [];
   all: ShownMessage[] = [];
   private typed_ = 0;
@@ -128,6 +130,7 @@ const refuse = (): Promise<Outcome<never>> => Promise.resolve({ ok: false, unkno
 // As at a node of the release before rooms.
 const team: Team = {
   me: 1n,
+  files: { picture: () => () => undefined, isGone: () => false, sentBytes: () => 0, address: refuse, shared: refuse, uploads: refuse, remove: refuse, space: refuse, setLimits: refuse, setPicture: refuse },
   people: { profile: () => undefined, show: () => () => undefined, refresh: () => undefined, describe: refuse },
   rooms: { isLoaded: signal(true), changes: signal(0), refresh: () => Promise.resolve(), browse: refuse, find: refuse, members: refuse, create: refuse, update: refuse, join: refuse, leave: refuse, mute: refuse, changeMembers: refuse },
   messages: { edit: refuse, retract: refuse, react: refuse, pin: refuse, story: refuse, pinned: refuse, search: refuse },

@@ -1,0 +1,173 @@
+// Pictures and files: into the page, through dying nodes, and out again.
+import { randomBytes } from 'node:crypto';
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+
+import type { Locator, Page } from '@playwright/test';
+
+import { AdminService, FileService, type File as Sent } from '../src/gen/parley/v1/api_pb';
+import { kLatitude, withExif } from '../test/exif';
+import type { Api } from './support/api';
+import { audit } from './support/axe';
+import { chart } from './support/drawing';
+import { expect, test, type ChatPage } from './support/test';
+
+test.use({ clusterOptions: { nodes: 5, proxied: false } });
+
+const kCalm = { reducedMotion: 'reduce' } as const;
+const kPhone = { ...kCalm, viewport: { width: 390, height: 760 }, hasTouch: true, isMobile: true, colorScheme: 'dark' } as const;
+const kNotes = { name: 'הערות <b>.txt', mimeType: 'text/plain', buffer: Buffer.from('<script>Grüße') };
+
+const button = (within: Page | Locator, name: string | RegExp): Locator => within.getByRole('button', { name, exact: true }).last();
+const uploadsOf = async (who: Api): Promise<Sent[]> => (await who.client(FileService).listUploads({})).files;
+
+async function bytesOf(who: Api, origin: string, file: Sent | undefined): Promise<Buffer> {
+  const { path } = await who.at(origin).client(FileService).getFile({ fileId: file!.id });
+  return Buffer.from(await (await fetch(`${origin}/${path}`)).arrayBuffer());
+}
+
+async function bring({ composer }: ChatPage, how: 'paste' | 'drop', { name, mimeType, buffer }: { name: string; mimeType: string; buffer: Buffer }): Promise<void> {
+  await composer.evaluate((field, given) => {
+    const data = new DataTransfer();
+    data.items.add(new File([Uint8Array.from(atob(given.bytes), (each) => each.charCodeAt(0))], given.name, { type: given.mimeType }));
+    const flags = { bubbles: true, cancelable: true };
+    field.dispatchEvent(given.how === 'drop' ? new DragEvent('drop', { ...flags, dataTransfer: data }) : new ClipboardEvent('paste', { ...flags, clipboardData: data }));
+  }, { how, name, mimeType, bytes: buffer.toString('base64') });
+}
+
+async function expectAccessible({ page }: ChatPage): Promise<void> {
+  expect.soft(await audit(page)).toEqual([]);
+}
+
+test('pasted, dropped and photographed; seen, opened and saved at another node', async ({ open, person, cluster, consoles }) => {
+  const [ann, ben] = [await person('ann'), await person('ben')];
+  const [anns, bens] = await Promise.all([open({ as: ann, ...kCalm }), open({ as: ben, node: 2, ...kPhone })]);
+  const { page } = anns;
+  await anns.open(ben.name);
+  await bring(anns, 'paste', { name: 'screen.png', mimeType: 'image/png', buffer: await chart(page) });
+  await bring(anns, 'drop', kNotes);
+  await anns.attach({ name: 'logo.svg', mimeType: 'image/svg+xml', buffer: Buffer.from('<svg/>') });
+  await expect(page.getByRole('list', { name: 'Attached files' }).locator('img')).toHaveCount(1);
+  await anns.send('three things');
+  await bens.row(ann.name).click();
+  await expect(bens.message('three things').locator('img')).toHaveJSProperty('naturalWidth', 800);
+  await expect(button(bens.log(), /^Save logo ?.svg/)).toBeVisible();
+
+  const photo = withExif(await chart(page, 'image/jpeg'));
+  for (const keeps of [false, true]) {
+    await bens.attach({ name: `${String(keeps)}.jpg`, mimeType: 'image/jpeg', buffer: photo }, 'Take a photo');
+    await bens.page.getByRole('checkbox', { name: 'Include location' }).setChecked(keeps);
+    if (keeps) await expectAccessible(bens);
+    await button(bens.page, 'Send').click();
+    await expect(button(page, `View ${String(keeps)}.jpg`)).toBeVisible();
+    const [sent] = await uploadsOf(ben);
+    expect([sent?.width, (await bytesOf(ann, cluster.origin(3), sent)).includes(kLatitude)]).toEqual([360, keeps]);
+  }
+  await anns.expectBodies(['three things']);
+
+  await button(page, 'View screen.png').click();
+  await expect(page.getByAltText('screen.png')).toHaveJSProperty('naturalWidth', 900);
+  await page.keyboard.press('ArrowRight');
+  await expect(page.getByAltText('false.jpg')).toHaveJSProperty('naturalHeight', 900); // still upright
+  await expectAccessible(anns);
+  await page.keyboard.press('Escape');
+  await expect(button(page, 'View screen.png')).toBeFocused();
+  await expectAccessible(anns);
+
+  await button(page, 'Pictures and files').click();
+  const list = page.getByRole('dialog');
+  const [saved] = await Promise.all([page.waitForEvent('download'), button(list, `Download ${kNotes.name}`).click()]);
+  expect(readFileSync(await saved.path())).toEqual(kNotes.buffer);
+  await expectAccessible(anns);
+  consoles.expectRefusal(404); // the new tab asks for an icon
+  const [tab] = await Promise.all([page.context().waitForEvent('page'), button(list, /^Open .*txt/).click()]);
+  await expect(tab.locator('pre')).toHaveText('<script>Grüße');
+});
+
+test('the outbox keeps a file without a network; what is cancelled or too large is not sent', async ({ open, person, consoles, cluster }) => {
+  await (await cluster.admin()).client(AdminService).setFileLimits({ fileBytes: 1_000n });
+  const ann = await person('ann');
+  const chat = await open({ as: ann, host: 'localhost', ...kCalm });
+  const { page } = chat;
+  await chat.open(ann.name);
+  await chat.attach({ ...kNotes, buffer: Buffer.alloc(2_000) });
+  await expect(page.getByText('is too large (2 KB). The limit is 1 KB.')).toBeVisible();
+  await (await cluster.admin()).client(AdminService).setFileLimits({ fileBytes: 25_000_000n });
+  await page.evaluate(() => navigator.serviceWorker.ready);
+  consoles.wasOffline = true;
+  await page.context().setOffline(true);
+  for (const text of ['kept', 'cancelled']) {
+    await chat.attach(kNotes);
+    await chat.send(text);
+    await chat.expectMark(text, 'Queued');
+  }
+  await page.reload();
+  await button(chat.message('cancelled'), 'Cancel upload').click();
+  await chat.expectBodies(['kept']);
+  await expectAccessible(chat);
+  await page.context().setOffline(false);
+  await chat.expectCommitted('kept');
+  expect(await Promise.all((await uploadsOf(ann)).map((file) => bytesOf(ann, cluster.origin(2), file)))).toEqual([kNotes.buffer]);
+});
+
+test('people and rooms have pictures, and a file can be deleted', async ({ open, person, cluster }) => {
+  const [ann, ben] = [await cluster.admin(), await person('ben')];
+  await ann.makeRoom('gallery', [ben]);
+  await ann.send(ben.name, 'hello');
+  const [anns, bens] = await Promise.all([open({ as: ann, ...kCalm }), open({ as: ben, node: 2 })]);
+  const { page } = anns;
+  const picture = { name: 'a.png', mimeType: 'image/png', buffer: await chart(page) };
+  await anns.room('gallery').click();
+  await anns.attach(kNotes);
+  await anns.send('soon gone');
+  await button(page, 'Members and details').click();
+  await anns.attach(picture, 'Add a picture');
+  await expect(bens.room('gallery').locator('img')).toHaveJSProperty('naturalWidth', 256);
+  await page.keyboard.press('Escape');
+  const settings = await anns.openSettings();
+  await anns.attach(picture, 'Add a picture');
+  await expect(bens.row(ann.name).locator('img')).toHaveJSProperty('naturalHeight', 256);
+  await settings.getByText('Your uploads').click();
+  await button(settings, `Delete ${kNotes.name}`).click();
+  await button(page, 'Delete').click();
+  await expect(settings.getByText('This file was deleted.')).toBeVisible();
+  await settings.getByLabel('Per file, in MB').fill('30');
+  await button(settings, 'Save limits').click();
+  await expect(settings).toContainText('Up to 30 MB each');
+  await expectAccessible(anns);
+  await bens.room('gallery').click();
+  await expect(bens.message('soon gone')).toContainText('This file was deleted.');
+});
+
+test('200 MB go on through a killed node, a reload and a killed leader', { tag: '@long' }, async ({ open, person, cluster }) => {
+  test.slow();
+  const content = randomBytes(200_000_000);
+  writeFileSync(join(cluster.folder, 'large.bin'), content);
+  await (await cluster.admin()).client(AdminService).setFileLimits({ fileBytes: BigInt(content.length) });
+  const [ann, own] = [await person('ann'), await cluster.follower()];
+  const chat = await open({ as: ann, node: own, host: 'localhost' });
+  const { page } = chat;
+  await page.evaluate(() => navigator.serviceWorker.ready);
+  await chat.open(ann.name);
+  await chat.attach(join(cluster.folder, 'large.bin'));
+  await chat.send('large');
+  const beyond = async (bytes: number): Promise<number> => Number(await (await page.waitForFunction((least) => {
+    const sent = document.querySelector('progress')?.value ?? 0;
+    return sent > least && sent;
+  }, bytes, { timeout: 120_000 })).jsonValue());
+  await beyond(0);
+  await chat.send('text does not wait');
+  await chat.expectCommitted('text does not wait');
+  await cluster.kill(own);
+  const sent = await beyond(await beyond(0) + 20e6);
+  await page.reload();
+  expect(await beyond(0)).toBeGreaterThan(sent / 2);
+  await cluster.kill(await cluster.leader());
+  await expect(page.getByRole('progressbar')).toHaveCount(0, { timeout: 200_000 });
+  await chat.expectCommitted('large');
+  await cluster.heal();
+  expect((await ann.conversation(ann.name)).map(({ body }) => body)).toEqual(['text does not wait', 'large']);
+  const files = await uploadsOf(ann);
+  expect(files).toHaveLength(1);
+  for (const id of cluster.ids) expect((await bytesOf(ann, cluster.origin(id), files[0])).equals(content)).toBe(true);
+});

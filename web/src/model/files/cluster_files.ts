@@ -1,0 +1,128 @@
+// What is asked about files, and done to them.
+import { signal } from '@preact/signals';
+
+import { AdminService, FileService } from '../../gen/parley/v1/api_pb';
+import type { Caller } from '../../api/caller';
+import { CallError } from '../../api/errors';
+import type { Outcome } from '../contract';
+import { answered, dateOf, finished, type Reading } from '../reading';
+import type { Store } from '../store';
+import type { FileLimits, Files, PictureSource, ShownFile } from './contract';
+import { isRaster, kChunk_bytes, kMostInMemory_bytes, shownFile } from './facts';
+import { PictureCache } from './picture_cache';
+import { avatarOf } from './scaling';
+import { Slots } from './slots';
+import { DraftTray } from './tray';
+import { kChunkTimes } from './uplink';
+
+const kPageSize = 30;
+const kReadsAtOnce = 2;
+const kJpeg = 'image/jpeg';
+const methods = FileService.method;
+
+export class ClusterFiles implements Files {
+  private readonly gone = signal<ReadonlySet<bigint>>(new Set()); // as found out here: no event tells of it
+  private readonly cache = new PictureCache();
+  private readonly reads = new Slots(kReadsAtOnce);
+  private readonly trays = new Map<string, DraftTray>();
+
+  constructor(
+    private readonly caller: Caller,
+    private readonly reading: Reading,
+    private readonly store: Store,
+    readonly sentBytes: Files['sentBytes'],
+  ) {}
+
+  close(): void {
+    this.cache.close();
+    for (const tray of this.trays.values()) for (const { file } of tray.items.peek()) tray.remove(file);
+  }
+
+  trayOf(draftName: string): DraftTray {
+    const tray = this.trays.get(draftName) ?? new DraftTray(() => this.space());
+    this.trays.set(draftName, tray);
+    return tray;
+  }
+
+  picture(source: PictureSource, show: (url: string | null) => void): () => void {
+    // Browsers tell one raster format from another by its bytes.
+    if (typeof source === 'bigint') return this.cache.use(String(source), async (stop) => new Blob([await this.readChunk(source, 0, false, stop)], { type: kJpeg }), show);
+    const { file, isPreview } = source;
+    return this.cache.use([file.id, file.waits?.key, file.waits?.index, isPreview].join(), (stop) => this.readPicture(file, isPreview, stop), show);
+  }
+
+  isGone({ id, gone }: ShownFile): boolean {
+    return gone === true || this.gone.value.has(id);
+  }
+
+  address(fileId: bigint) {
+    return answered(this.about(fileId, this.reading.read(methods.getFile, (stale) => ({ fileId, stale }))), ({ path }) => `${this.caller.nodes.pick()}/${path}`);
+  }
+
+  shared(conversationId: bigint, pageToken: string) {
+    return answered(this.reading.read(methods.listFiles, (stale) => ({ conversationId, pageSize: kPageSize, pageToken, stale })), (answer) => ({
+      items: answer.messages.flatMap(({ id, sender, sentAt, details }) =>
+        (details?.files ?? []).filter(({ gone }) => !gone).map((file) => ({ ...shownFile(file), messageId: id, sender, at: dateOf(sentAt) }))),
+      next: answer.nextPageToken,
+    }));
+  }
+
+  uploads(pageToken: string) {
+    return answered(this.reading.read(methods.listUploads, (stale) => ({ pageSize: kPageSize, pageToken, stale })), (answer) => ({ items: answer.files.map(shownFile), next: answer.nextPageToken }));
+  }
+
+  remove(fileId: bigint): Promise<Outcome> {
+    return finished(this.about(fileId, this.caller.write(methods.deleteFile, (requestId) => ({ fileId, requestId }))).then(() => { this.noteGone(fileId); }));
+  }
+
+  space() {
+    return answered(this.reading.read(methods.getFileLimits, (stale) => ({ stale })), (answer) => answer);
+  }
+
+  setLimits(limits: Partial<FileLimits>): Promise<Outcome> {
+    return finished(this.caller.write(AdminService.method.setFileLimits, (requestId) => ({ ...limits, requestId })));
+  }
+
+  async setPicture(picture: Blob | null, roomId = 0n): Promise<Outcome> {
+    const set = (fileId: bigint) => this.caller.write(methods.setPicture, (requestId) => ({ roomId, fileId, requestId }));
+    if (!picture) return finished(set(0n));
+    const avatar = await avatarOf(picture);
+    if (!avatar) return { ok: false, unknown: false, reason: 'NOT_A_PICTURE', message: "This browser can't read that as a picture. Try a JPEG or a PNG." };
+    return finished(this.writeAvatar(roomId ? 'Room picture.jpg' : 'Profile picture.jpg', avatar.jpeg).then(set));
+  }
+
+  private async writeAvatar(name: string, jpeg: Blob): Promise<bigint> {
+    const { fileId } = await this.caller.write(methods.createFile, (requestId) => ({ name, mediaType: kJpeg, sizeBytes: BigInt(jpeg.size), requestId }));
+    await this.caller.read(methods.writeFile, { fileId, data: new Uint8Array(await jpeg.arrayBuffer()) }, kChunkTimes);
+    return fileId;
+  }
+
+  private async readPicture({ id, waits, mediaType, sizeBytes, previewBytes }: ShownFile, isPreview: boolean, stop: AbortSignal): Promise<Blob> {
+    const [type, size] = isPreview ? [kJpeg, previewBytes] : [mediaType, sizeBytes];
+    if (!isRaster(type) || size > kMostInMemory_bytes) throw new Error('not to be shown');
+    const parts: BlobPart[] = [];
+    if (waits) parts.push((await this.store.attachments(waits.key))[waits.index]?.[isPreview ? 'preview' : 'data'] ?? '');
+    else for (let at = 0; at < size; at += kChunk_bytes) parts.push(await this.readChunk(id, at, isPreview, stop));
+    return new Blob(parts, { type });
+  }
+
+  private readChunk(fileId: bigint, at: number, preview: boolean, stop: AbortSignal): Promise<BlobPart> {
+    return this.reads.run(async () => {
+      stop.throwIfAborted();
+      const reading = this.reading.read(methods.readFile, (stale) => ({ fileId, offsetBytes: BigInt(at), preview, stale }), kChunkTimes);
+      return (await this.about(fileId, reading)).data as BlobPart;
+    });
+  }
+
+  private about<T>(fileId: bigint, call: Promise<T>): Promise<T> {
+    return call.catch((error: unknown) => {
+      // Without a majority the answer may be that of a node which has not heard of the file yet.
+      if (error instanceof CallError && error.reason === 'FILE_NOT_FOUND' && !this.reading.isReadOnly()) this.noteGone(fileId);
+      throw error;
+    });
+  }
+
+  private noteGone(fileId: bigint): void {
+    this.gone.value = new Set(this.gone.peek()).add(fileId);
+  }
+}

@@ -1,0 +1,43 @@
+// Small JPEGs of a picture, upright and without metadata. Undefined: this browser cannot decode it.
+import { kChunk_bytes } from './facts';
+
+const kPreview_px = 800;
+const kAvatar_px = 256;
+
+export interface Scaled {
+  readonly jpeg: Blob;
+  readonly width: number; // of the original
+  readonly height: number;
+}
+
+// The middle of the picture fills the frame.
+async function scale(picture: Blob, frameFor: (width: number, height: number) => readonly [number, number]): Promise<Scaled | undefined> {
+  try {
+    const bitmap = await createImageBitmap(picture);
+    const { width, height } = bitmap;
+    const [across, down] = frameFor(width, height);
+    const canvas = new OffscreenCanvas(across, down);
+    const pen = canvas.getContext('2d');
+    if (!pen) return undefined;
+    const factor = Math.max(across / width, down / height);
+    pen.fillStyle = '#fff'; // else what is transparent turns black
+    pen.fillRect(0, 0, across, down);
+    pen.imageSmoothingQuality = 'high';
+    pen.drawImage(bitmap, (across - width * factor) / 2, (down - height * factor) / 2, width * factor, height * factor);
+    bitmap.close();
+    for (const quality of [0.85, 0.6, 0.3]) {
+      const jpeg = await canvas.convertToBlob({ type: 'image/jpeg', quality });
+      if (jpeg.size <= kChunk_bytes) return { jpeg, width, height };
+    }
+  } catch {
+    // It is a file like any other.
+  }
+  return undefined;
+}
+
+export const previewOf = (picture: Blob): Promise<Scaled | undefined> => scale(picture, (width, height) => {
+  const factor = Math.min(1, kPreview_px / Math.max(width, height));
+  return [Math.ceil(width * factor), Math.ceil(height * factor)];
+});
+
+export const avatarOf = (picture: Blob): Promise<Scaled | undefined> => scale(picture, () => [kAvatar_px, kAvatar_px]);

@@ -1,0 +1,107 @@
+// The files of one draft: checked and prepared while the text is written. They last as long as the tab.
+import { signal } from '@preact/signals';
+
+import { pause } from '../../api/caller';
+import type { Outcome } from '../contract';
+import type { Attachment } from '../store';
+import type { FileLimits, Location, Staged, Tray } from './contract';
+import { kMostInMemory_bytes, sizeLabel } from './facts';
+import { blankLocation } from './location';
+import { previewOf, type Scaled } from './scaling';
+
+const kMostFiles = 10;
+const kWaitForLimits_ms = 2_000; // after that the file is taken, and the cluster decides later
+
+interface Prepared {
+  readonly location?: Location;
+  readonly blanked?: Blob;
+  readonly scaled?: Scaled | undefined;
+}
+
+type Item = Staged & Prepared;
+
+async function prepare(file: File): Promise<Prepared> {
+  await file.slice(0, 1).arrayBuffer(); // a folder looks like a file until it is read
+  const isPhoto = /^image\/(?!svg)/u.test(file.type) || /\.(hei[cf]|dng)$/iu.test(file.name); // not every system knows their type
+  if (!isPhoto || file.size > kMostInMemory_bytes) return { location: isPhoto || file.type.startsWith('video/') ? 'unknown' : 'none' };
+  const bytes = new Uint8Array(await file.arrayBuffer());
+  const location = blankLocation(bytes);
+  return { location, ...(location !== 'none' && { blanked: new Blob([bytes]) }), scaled: await previewOf(file) };
+}
+
+function attachmentOf({ file, location, blanked = file, scaled }: Item, keepsLocation: boolean): Attachment {
+  return {
+    facts: { name: file.name, mediaType: file.type, sizeBytes: file.size, width: scaled?.width ?? 0, height: scaled?.height ?? 0, previewBytes: scaled?.jpeg.size ?? 0 },
+    data: keepsLocation && location === 'found' ? file : blanked,
+    preview: scaled?.jpeg,
+  };
+}
+
+function objectionTo({ size, type }: File, limits: Outcome<FileLimits> | undefined): string | undefined {
+  if (size === 0) return type === '' ? 'is empty, or a folder.' : 'is empty.';
+  if (limits?.ok && size > limits.value.fileBytes) return `is too large (${sizeLabel(size)}). The limit is ${sizeLabel(limits.value.fileBytes)}.`;
+  return undefined;
+}
+
+export class DraftTray implements Tray {
+  readonly items = signal<readonly Item[]>([]);
+  readonly problems = signal<readonly string[]>([]);
+  readonly keepsLocation = signal(false);
+  private prepared = Promise.resolve(); // one after the other: ten decoded photos are more than a phone holds
+
+  constructor(private readonly limits: () => Promise<Outcome<FileLimits>>) {}
+
+  get files(): File[] {
+    return this.items.peek().filter(({ isLeaving }) => !isLeaving).map(({ file }) => file);
+  }
+
+  add(files: readonly File[]): void {
+    const taken = files.slice(0, Math.max(0, kMostFiles - this.files.length));
+    const limits = Promise.race([this.limits(), pause(kWaitForLimits_ms).then(() => undefined)]);
+    this.problems.value = taken.length < files.length ? [`A message takes up to ${kMostFiles} files: ${files.length - taken.length} left out.`] : [];
+    this.items.value = [...this.items.peek(), ...taken.map((file) => ({ file }))];
+    for (const file of taken) this.prepared = this.prepared.then(async () => this.admit(file, await limits));
+  }
+
+  remove(file: File): void {
+    const url = this.items.peek().find((item) => item.file === file)?.previewUrl;
+    if (url !== undefined) URL.revokeObjectURL(url);
+    this.items.value = this.items.peek().filter((item) => item.file !== file);
+    if (this.files.length === 0) this.keepsLocation.value = false;
+  }
+
+  // All or none. False: they stay here, and `problems` says why.
+  async handOver(keep: (attachments: readonly Attachment[]) => Promise<void>): Promise<boolean> {
+    const { files } = this;
+    const keepsLocation = this.keepsLocation.peek();
+    this.problems.value = [];
+    this.change(files, () => ({ isLeaving: true }));
+    await this.prepared;
+    const items = this.items.peek().filter(({ file }) => files.includes(file));
+    try {
+      if (items.length < files.length) return false;
+      await keep(items.map((item) => attachmentOf(item, keepsLocation)));
+      for (const file of files) this.remove(file);
+      return true;
+    } catch {
+      this.problems.value = ['Not sent: the browser has no room to keep these files, or one has changed since you chose it.'];
+      return false;
+    } finally {
+      this.change(files, () => ({ isLeaving: false }));
+    }
+  }
+
+  private async admit(file: File, limits: Outcome<FileLimits> | undefined): Promise<void> {
+    const result = objectionTo(file, limits) ?? await prepare(file).catch(() => "is a folder, or can't be read. To send a folder, zip it.");
+    if (typeof result === 'string') {
+      this.remove(file);
+      this.problems.value = [...this.problems.peek(), `“\u2068${file.name}\u2069” ${result}`];
+    } else {
+      this.change([file], () => ({ ...result, previewUrl: result.scaled && URL.createObjectURL(result.scaled.jpeg) }));
+    }
+  }
+
+  private change(files: readonly File[], more: () => Partial<Item>): void {
+    this.items.value = this.items.peek().map((item) => (files.includes(item.file) ? { ...item, ...more() } : item));
+  }
+}

@@ -1,0 +1,86 @@
+// Which messages of the outbox upload their files now: in the leading tab, the first of each conversation. They stay `queued`
+// meanwhile, and all others pass them.
+import { signal } from '@preact/signals';
+
+import { pause, type Caller } from '../../api/caller';
+import { CallError, isSessionEnd } from '../../api/errors';
+import { awaitsFiles } from '../outbox_steps';
+import { plainWords } from '../reading';
+import type { OutboxEntry, Store } from '../store';
+import type { Tabs } from '../tabs';
+import { totalBytes } from './facts';
+import { Uplink } from './uplink';
+import { upload } from './upload';
+
+const kAgain_ms = 500;
+const kTellEvery_ms = 200;
+const kBeginAnew = ['FILE_NOT_FOUND', 'REQUEST_ID_AHEAD', 'REQUEST_ID_FORGOTTEN'];
+
+const passes = (error: unknown): boolean => error instanceof CallError && (error.kind !== 'refused' || kBeginAnew.includes(error.reason) || isSessionEnd(error.attempt));
+
+export class Uploads {
+  readonly sentBytes = signal<ReadonlyMap<string, number>>(new Map()); // by the entry's key, in every tab
+  private readonly running = new Map<string, AbortController>();
+  private readonly uplink: Uplink;
+
+  constructor(
+    private readonly world: { readonly store: Store; readonly caller: Caller; readonly tabs: Tabs },
+    private readonly onChanged: () => Promise<void>,
+  ) {
+    this.uplink = new Uplink(world.caller);
+    world.tabs.listen((message) => { if (message.kind === 'upload') this.show(message.key, message.sentBytes); });
+  }
+
+  // Whatever is not among these is stopped.
+  workOn(entries: readonly OutboxEntry[]): void {
+    const due = entries.filter(awaitsFiles).filter((entry, _at, all) => entry === all.find(({ recipient }) => recipient === entry.recipient));
+    for (const [key, stop] of this.running) if (!due.some((entry) => entry.key === key)) stop.abort();
+    for (const entry of due) if (!this.running.has(entry.key)) void this.run(entry);
+  }
+
+  private async run(entry: OutboxEntry): Promise<void> {
+    const stop = new AbortController();
+    this.running.set(entry.key, stop);
+    try {
+      await this.uploadAll(entry, stop.signal);
+    } catch (error) {
+      if (stop.signal.aborted || passes(error)) await pause(kAgain_ms, stop.signal);
+      else await this.fail(entry, error);
+    }
+    this.running.delete(entry.key);
+    await this.onChanged(); // which leads here again if something is left to do
+  }
+
+  private async uploadAll({ key, sequence, files = [] }: OutboxEntry, signal: AbortSignal): Promise<void> {
+    const { store, caller, tabs } = this.world;
+    const attachments = await store.attachments(key);
+    if (attachments.length !== files.length) throw new Error('the attachments are lost');
+    let told_ms = 0;
+    for (const [index, attachment] of attachments.entries()) {
+      await upload({
+        caller, uplink: this.uplink, attachment, signal,
+        note: async (change) => {
+          const { after } = await store.update(sequence, (stored) =>
+            (awaitsFiles(stored) ? { ...stored, files: (stored.files ?? []).map((file, at) => (at === index ? change(file) : file)) } : stored));
+          return after?.files?.[index];
+        },
+        onProgress: (bytes) => {
+          if (bytes < attachment.data.size && Math.abs(Date.now() - told_ms) < kTellEvery_ms) return;
+          told_ms = Date.now();
+          const sentBytes = totalBytes(files.slice(0, index)) + bytes;
+          this.show(key, sentBytes);
+          tabs.post({ kind: 'upload', key, sentBytes });
+        },
+      });
+    }
+  }
+
+  private async fail({ sequence }: OutboxEntry, error: unknown): Promise<void> {
+    const failure = error instanceof CallError ? plainWords(error) : "The browser can't read this file any more. Attach it again.";
+    await this.world.store.update(sequence, (stored) => (awaitsFiles(stored) ? { ...stored, state: 'failed', failure, canRetry: true } : stored));
+  }
+
+  private show(key: string, sentBytes: number): void {
+    this.sentBytes.value = new Map(this.sentBytes.peek()).set(key, sentBytes);
+  }
+}

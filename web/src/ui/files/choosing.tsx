@@ -1,0 +1,47 @@
+// The ways a file comes into the page: chosen, photographed, dropped or pasted.
+import type { ComponentChildren } from 'preact';
+import { useLayoutEffect, useRef, useState } from 'preact/hooks';
+
+type Take = (files: File[]) => void;
+
+interface ChooserProps {
+  readonly multiple?: boolean;
+  readonly accept?: string;
+  readonly capture?: 'environment';
+  readonly take: Take;
+  readonly button: (open: () => void) => ComponentChildren;
+}
+
+export function Chooser({ take, button, ...wishes }: ChooserProps) {
+  const input = useRef<HTMLInputElement>(null);
+  const chosen = (field: HTMLInputElement): void => {
+    take([...field.files ?? []]);
+    field.value = '';                            // else the same file could not be chosen again
+  };
+  return <>{button(() => input.current?.click())}<input ref={input} type="file" hidden {...wishes} onChange={({ currentTarget }) => { chosen(currentTarget); }} /></>;
+}
+
+// Undefined: it is not about files. Office programs put a picture of their text on the clipboard, too.
+export function filesOf(event: ClipboardEvent | DragEvent): File[] | undefined {
+  const data = 'dataTransfer' in event ? event.dataTransfer : event.clipboardData;
+  if (!data?.types.includes('Files')) return undefined;
+  return event.type === 'paste' && data.types.includes('text/html') && data.types.includes('text/plain') ? undefined : [...data.files];
+}
+
+// The whole window takes them, unless a dialog is open.
+export function DropZone({ peer, take }: { readonly peer: string; readonly take: Take }) {
+  const [isOver, setOver] = useState(false);
+  useLayoutEffect(() => {
+    const over = new AbortController();
+    const handle = (event: ClipboardEvent | DragEvent): void => {
+      const files = filesOf(event);
+      if (!files || document.querySelector('dialog[open]')) return;
+      event.preventDefault();
+      setOver(event.type === 'dragover' || ('relatedTarget' in event && event.relatedTarget !== null));
+      if (event.type === 'drop' || event.type === 'paste') take(files);
+    };
+    for (const type of ['paste', 'dragover', 'dragleave', 'drop'] as const) document.addEventListener(type, handle, { signal: over.signal, capture: true });
+    return () => { over.abort(); };
+  }, [take]);
+  return isOver ? <div class="drop-zone"><p>Drop to attach to your message to <bdi>{peer}</bdi></p></div> : null;
+}

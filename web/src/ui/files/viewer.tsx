@@ -1,0 +1,55 @@
+// Pictures at the size of the window, one after the other: by arrow keys, buttons or a swipe.
+import { useLayoutEffect, useRef, useState } from 'preact/hooks';
+import type { ShownFile } from '../../model/files/contract';
+import { showsInline } from '../../model/files/facts';
+import { Dialog } from '../dialog';
+import { BackIcon, CloseIcon } from '../icons';
+import { useTeam } from '../team';
+import { FileCard } from './card';
+import { usePicture } from './picture';
+
+const kSwipe_px = 50;
+
+// Its preview stands in until it is loaded, and where this browser cannot show it.
+function Large({ file }: { readonly file: ShownFile }) {
+  const preview = usePicture({ file, isPreview: true }, file.previewBytes > 0);
+  const whole = usePicture({ file, isPreview: false }, true);
+  const [broken, setBroken] = useState<readonly string[]>([]);
+  const url = [whole, preview].find((each) => each && !broken.includes(each));
+  if (!url) return <p>{whole === undefined ? 'Loading…' : "This picture can't be shown."}</p>;
+  const size = file.width > 0 && file.height > 0 ? { width: `min(${file.width}px, 100cqw, 100cqh * ${file.width / file.height})` } : undefined;
+  return <img src={url} alt={file.name} style={size} draggable={false} onError={() => { setBroken([...broken, url]); }} />;
+}
+
+export function Viewer({ first, among, close }: { readonly first: ShownFile; readonly among: readonly ShownFile[]; readonly close: () => void }) {
+  const { files } = useTeam();
+  const [pictures] = useState(() => among.filter((file) => file.id !== 0n && showsInline(file) && !files.isGone(file)));
+  const [at, setAt] = useState(pictures.indexOf(first));
+  const pressedAt = useRef(0);
+  const file = pictures[at] ?? first;
+  const go = (step: number): void => { setAt((now) => (pictures[now + step] ? now + step : now)); };
+  useLayoutEffect(() => {
+    const keys = ({ key, altKey }: KeyboardEvent): void => { if (!altKey) go({ ArrowLeft: -1, ArrowRight: 1 }[key] ?? 0); };
+    document.addEventListener('keydown', keys);
+    return () => { document.removeEventListener('keydown', keys); };
+  }, []);
+  const released = ({ clientX, pointerType, target, currentTarget, button }: PointerEvent): void => {
+    const moved = pressedAt.current - clientX;
+    if (Math.abs(moved) > kSwipe_px) go(Math.sign(moved));
+    else if (pointerType === 'mouse' && button === 0 && target === currentTarget) close();
+  };
+  // Not `disabled` at an end: it would lose the focus.
+  const arrow = (label: string, step: number) => pictures.length > 1 && (
+    <button type="button" class="icon-button viewer-arrow" aria-label={label} aria-disabled={!pictures[at + step]} onClick={() => { go(step); }}><BackIcon /></button>
+  );
+  const place = `${at + 1} of ${pictures.length}`;
+  return (
+    <Dialog title="Pictures" class="viewer" bare close={close}>
+      <FileCard file={file} note={place}><button type="button" class="icon-button" aria-label="Close" data-first-focus onClick={close}><CloseIcon /></button></FileCard>
+      <div class="vh" role="status">{file.name}, {place}</div>
+      <div class="viewer-stage" onPointerDown={({ clientX }) => { pressedAt.current = clientX; }} onPointerUp={released}><Large key={at} file={file} /></div>
+      {arrow('Previous picture', -1)}
+      {arrow('Next picture', 1)}
+    </Dialog>
+  );
+}

@@ -1,0 +1,11 @@
+// The room that a picture gets in a message: known before it is loaded, and in whole pixels like every row.
+const kWidest_px = 360;
+const kHighest_px = 300;
+const kLeast_px = 72;
+
+export function frameOf({ width, height }: { readonly width: number; readonly height: number }) {
+  const [across, down] = width > 0 && height > 0 ? [width, height] : [300, 200];
+  const factor = Math.min(1, kWidest_px / across, kHighest_px / down);
+  const side = (length: number): number => Math.max(kLeast_px, Math.round(length * factor));
+  return { '--across': String(side(across)), '--down': String(side(down)) };
+}
