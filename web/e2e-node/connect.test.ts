@@ -1,12 +1,14 @@
 // The official Connect clients from npm, from Node, against a real cluster: every method in all that they speak, error
 // details, deadlines, ending a stream, and going on with it at another node.
+import { randomBytes } from 'node:crypto';
+
 import { Code, ConnectError, createClient, type Client, type Interceptor, type Transport } from '@connectrpc/connect';
 import { createConnectTransport as createNodeTransport, createGrpcTransport, createGrpcWebTransport as createNodeGrpcWebTransport } from '@connectrpc/connect-node';
 import { createConnectTransport as createWebTransport, createGrpcWebTransport } from '@connectrpc/connect-web';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 
 import { RequestIds } from '../src/api/request_ids';
-import { AccountService, ClusterService, ErrorInfoSchema, MemberChange, MessageService, Outcome, Registration, Role, RoomService, type ErrorInfo } from '../src/gen/parley/v1/api_pb';
+import { AccountService, ClusterService, ErrorInfoSchema, FileService, MemberChange, MessageService, Outcome, Registration, Role, RoomService, type ErrorInfo } from '../src/gen/parley/v1/api_pb';
 import { RealCluster } from './cluster';
 
 let cluster: RealCluster;
@@ -18,6 +20,7 @@ interface Clients {
   accounts: Client<typeof AccountService>;
   messages: Client<typeof MessageService>;
   rooms: Client<typeof RoomService>;
+  files: Client<typeof FileService>;
   cluster: Client<typeof ClusterService>;
 }
 
@@ -40,7 +43,7 @@ function clients(kind: keyof typeof kinds, at: number, token = '', called?: Set<
     return next(request);
   };
   const transport = kinds[kind](cluster.node(at).origin, [authorize]);
-  return { accounts: createClient(AccountService, transport), messages: createClient(MessageService, transport), rooms: createClient(RoomService, transport), cluster: createClient(ClusterService, transport) };
+  return { accounts: createClient(AccountService, transport), messages: createClient(MessageService, transport), rooms: createClient(RoomService, transport), files: createClient(FileService, transport), cluster: createClient(ClusterService, transport) };
 }
 
 let names = 0;
@@ -109,6 +112,20 @@ async function callRooms(guest: Clients, { accounts, rooms, messages }: Clients,
   await guest.rooms.leaveRoom({ roomId, requestId: ids.make() });
   expect((await rooms.getRoom({ roomId })).room).toMatchObject({ topic: 'plans', memberCount: 1, seat: { muted: true } });
   expect((await guest.rooms.listRooms({ joinedOnly: true })).rooms).toEqual([]);
+}
+
+async function callFiles({ files, messages }: Clients, guest: Clients, recipient: string): Promise<void> {
+  const data = randomBytes(262_144);
+  const { fileId } = await files.createFile({ name: 'a.png', sizeBytes: BigInt(data.length), requestId: ids.make() });
+  await files.writeFile({ fileId, data });
+  await messages.sendMessage({ recipient, fileIds: [fileId], requestId: ids.make() });
+  expect(await guest.files.getFile({ fileId })).toMatchObject({ complete: true, file: { mediaType: 'image/png' } });
+  expect(data.equals((await guest.files.readFile({ fileId })).data)).toBe(true);
+  expect((await guest.files.listFiles({})).messages).toMatchObject([{ body: 'a.png' }]);
+  await files.setPicture({ fileId, requestId: ids.make() });
+  expect((await files.getFileLimits({})).accountUsedBytes).toBe(BigInt(data.length));
+  await files.deleteFile({ fileId, requestId: ids.make() });
+  expect((await files.listUploads({})).files).toEqual([]);
 }
 
 describe.each(Object.keys(kinds) as (keyof typeof kinds)[])('%s', (kind) => {
@@ -180,6 +197,7 @@ describe.each(Object.keys(kinds) as (keyof typeof kinds)[])('%s', (kind) => {
       () => a.cluster.replaceNode({ nodeId: 1 }),
       () => a.cluster.transferLeadership({ nodeId: 2 }),
       () => a.cluster.verifyNodes({}),
+      () => a.cluster.verifyFiles({}),
       () => first(a.cluster.backup({}), () => true),
     ];
     for (const call of admin) {
@@ -188,6 +206,7 @@ describe.each(Object.keys(kinds) as (keyof typeof kinds)[])('%s', (kind) => {
 
     await callAccess(nobody, b);
     await callRooms(a, b, created.account!.id);
+    await callFiles(a, b, bob);
 
     await a.accounts.changePassword({ password: 'a password', newPassword: 'another one', requestId: ids.make() });
     expect((await errorOf(other.accounts.getAccount({ name: bob }))).info?.reason).toBe('SESSION_ENDED');
@@ -196,7 +215,7 @@ describe.each(Object.keys(kinds) as (keyof typeof kinds)[])('%s', (kind) => {
     await a.accounts.deleteAccount({ password: 'another one', requestId: ids.make() });
     expect((await errorOf(nobody.accounts.logIn({ name: alice, password: 'another one' }))).info?.reason).toBe('WRONG_NAME_OR_PASSWORD');
 
-    const all = [AccountService, MessageService, RoomService, ClusterService].flatMap((service) => service.methods.map((method) => `${service.typeName}/${method.name}`));
+    const all = [AccountService, MessageService, RoomService, FileService, ClusterService].flatMap((service) => service.methods.map((method) => `${service.typeName}/${method.name}`));
     expect([...called].sort()).toEqual(all.sort());
   });
 
