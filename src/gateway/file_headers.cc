@@ -6,8 +6,8 @@
 #include <charconv>
 #include <optional>
 
+#include "base/percent_encoding.h"
 #include "chat/files.h"
-#include "service/file_links.h"
 
 namespace parley::gateway {
 namespace {
@@ -82,7 +82,7 @@ FileHead file_head(const FileAsked& asked, const chat::FileLabel& file) {
   head.add("Content-Type", is_shown ? type : "application/octet-stream");
   head.add("Content-Disposition",
            fmt::format("{}; filename=\"{}\"; filename*=UTF-8''{}", is_shown ? "inline" : "attachment",
-                       ascii_name(file.name), service::escaped_name(file.name)));
+                       ascii_name(file.name), base::percent_encoded(file.name)));
   // The browser's player fetches the file once more, which it may not from no origin.
   head.add(kContentSecurityPolicy, fmt::format("sandbox{}; default-src 'none'; img-src 'self'; media-src "
                                                "'self'; style-src 'unsafe-inline'; frame-ancestors 'none'",

@@ -3,13 +3,19 @@
 #include <sys/stat.h>
 
 #include <cerrno>
+#include <filesystem>
 #include <map>
 #include <memory>
+#include <optional>
 
+#include "base/percent_encoding.h"
 #include "base/whole_file.h"
+#include "client/transfer.h"
 #include "parley/app.h"
 #include "parley/event_lines.h"
+#include "parley/local_file.h"
 #include "parley/terminal_text.h"
+#include "parley/uploads.h"
 #include "parley/values.h"
 
 namespace parley::cli {
@@ -32,6 +38,11 @@ p { margin: 0 0 .8rem; white-space: pre-wrap; overflow-wrap: anywhere }
 </style>
 )";
 
+struct ExportWords {
+  std::string folder;
+  bool has_files = false;
+};
+
 using Peers = std::map<std::uint64_t, std::string>;  // by conversation
 
 std::string html_text(std::string_view text) {
@@ -44,8 +55,8 @@ std::string html_text(std::string_view text) {
 
 class Export {
  public:
-  Export(Session& session, base::NewFile json, base::NewFile html)
-      : session_(session), json_(std::move(json)), html_(std::move(html)) {}
+  Export(Session& session, ExportWords typed, base::NewFile json, base::NewFile html)
+      : session_(session), typed_(std::move(typed)), json_(std::move(json)), html_(std::move(html)) {}
 
   // How many messages.
   [[nodiscard]] base::Result<std::uint64_t> run() {
@@ -113,6 +124,54 @@ class Export {
     return write({}, html + "</ul>\n");
   }
 
+  // What is there already is whole: of another message, or of an attempt before.
+  base::Result<void> save_file(const v1::File& file, const std::filesystem::path& path) {
+    std::error_code ignored;  // NewFile will say
+    if (std::filesystem::exists(path, ignored)) {
+      return {};
+    }
+    std::filesystem::create_directories(path.parent_path(), ignored);
+    auto saved = base::NewFile::begin(path);
+    if (!saved) {
+      return of_file(std::unexpected(saved.error()));
+    }
+    progress_.set(transfer_line(file, 0));
+    if (!carrier_) {
+      carrier_.emplace(client::patient(session_.client_options()));
+    }
+    const auto done =
+        client::download(*carrier_, file, false, {.stop = session_.call(progress_).stop},
+                         [&](const std::string& bytes) { return of_file(saved->write(bytes)); });
+    return done ? of_file(saved->keep()) : done;
+  }
+
+  // As HTML. One that cannot be had is no reason to go without the rest.
+  base::Result<std::string> files_of(const v1::Message& message) {
+    if (!typed_.has_files) {
+      return html_text(file_marks_of(message));
+    }
+    std::string html;
+    for (const v1::File& file : message.details().files()) {
+      const std::string name = harmless_name(file.name());
+      const auto saved = file.gone()
+                             ? base::Result<void>()
+                             : save_file(file, fmt::format("{}/files/{}/{}", typed_.folder, file.id(), name));
+      if (file.gone() || (!saved && saved.error().code == base::Code::not_found)) {
+        html += " (file deleted)";
+      } else if (saved) {
+        html += fmt::format(R"( <a href="files/{}/{}" dir="auto">{}</a>)", file.id(),
+                            base::percent_encoded(name), html_text(file.name()));
+      } else if (saved.error().code == base::Code::data_loss) {
+        html += " (file lost)";
+        progress_.above(
+            [&file] { print_trouble(fmt::format("no node has a good copy of file {}", file.id())); });
+      } else {
+        return std::unexpected(saved.error());
+      }
+    }
+    return html;
+  }
+
   base::Result<void> write_conversation(std::uint64_t conversation, const std::string& peer) {
     v1::ListMessagesRequest request;
     request.set_conversation_id(conversation);
@@ -125,10 +184,14 @@ class Export {
       }
       std::string json;
       for (const v1::Message& message : page->messages()) {
+        const auto files = files_of(message);
+        if (!files) {
+          return std::unexpected(files.error());
+        }
         json += to_json(message) + '\n';
         html += fmt::format("<article><b>{}</b> <time>{}</time>{}<p dir=\"auto\">{}</p></article>\n",
-                            html_text(message.sender()), local_time(message.sent_at()),
-                            html_text(file_marks_of(message)), html_text(message.body()));
+                            html_text(message.sender()), local_time(message.sent_at()), *files,
+                            html_text(message.body()));
         ++messages_;
       }
       if (auto written = write(json, std::exchange(html, {})); !written) {
@@ -141,13 +204,16 @@ class Export {
   }
 
   Session& session_;
+  const ExportWords typed_;
+  std::optional<client::Client> carrier_;
   Progress progress_{"exporting"};
   base::NewFile json_;
   base::NewFile html_;
   std::uint64_t messages_ = 0;
 };
 
-ExitCode export_to(Session& session, const std::string& folder) {
+ExitCode export_to(Session& session, const ExportWords& typed) {
+  const std::string& folder = typed.folder;
   if (!session.is_logged_in()) {
     return ExitCode::refused;
   }
@@ -164,7 +230,7 @@ ExitCode export_to(Session& session, const std::string& folder) {
   if (!json || !html) {
     return session.fail_usage(json ? html.error() : json.error());
   }
-  const auto count = Export(session, *std::move(json), *std::move(html)).run();
+  const auto count = Export(session, typed, *std::move(json), *std::move(html)).run();
   if (!count) {
     return session.fail(count.error());
   }
@@ -178,13 +244,17 @@ ExitCode export_to(Session& session, const std::string& folder) {
 }  // namespace
 
 void add_export_command(Command& program) {
-  const auto folder = std::make_shared<std::string>();
+  const auto typed = std::make_shared<ExportWords>();
   Command& command =
       add_command(program, "export", "All your conversations, as a page to read and as JSON lines",
                   "parley export my-messages");
   command.arguments = {
-      {.name = "DIR", .about = "Gets messages.html and messages.jsonl", .take = path_into(*folder)}};
-  command.run = [folder](Session& session) { return export_to(session, *folder); };
+      {.name = "DIR", .about = "Gets messages.html and messages.jsonl", .take = path_into(typed->folder)}};
+  command.options = {{.name = "--files",
+                      .value = {},
+                      .about = "Their files too, into DIR/files",
+                      .take = flag_into(typed->has_files)}};
+  command.run = [typed](Session& session) { return export_to(session, *typed); };
 }
 
 }  // namespace parley::cli

@@ -3,6 +3,7 @@
 #include <fcntl.h>
 #include <sys/stat.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <cstdlib>
 
@@ -79,6 +80,14 @@ base::Result<std::string> LocalFile::read(std::uint64_t offset_bytes, std::size_
                    : std::unexpected(usage_error(path + " became shorter while it was sent"));
   }
   return bytes;
+}
+
+std::string harmless_name(std::string name) {
+  std::ranges::replace(name, '/', '_');
+  if (name.starts_with('.') || name.starts_with('-')) {
+    name.front() = '_';
+  }
+  return name;
 }
 
 }  // namespace parley::cli

@@ -20,4 +20,7 @@ struct LocalFile {
   std::uint64_t size_bytes = 0;
 };
 
+// For one that is to be saved. Its sender chose the name: it becomes no path, no hidden file and no option.
+[[nodiscard]] std::string harmless_name(std::string name);
+
 }  // namespace parley::cli

@@ -3,10 +3,9 @@
 #include <fmt/format.h>
 #include <sodium.h>
 
-#include <cctype>
-
 #include "base/hex.h"
 #include "base/little_endian.h"
+#include "base/percent_encoding.h"
 
 namespace parley::service {
 namespace {
@@ -34,7 +33,7 @@ std::string link_to(const chat::File& file, const std::string& authorization, co
   randombytes_buf(ticket.data(), crypto_secretbox_NONCEBYTES);
   crypto_secretbox_easy(raw(ticket) + crypto_secretbox_NONCEBYTES, raw(plain), plain.size(), raw(ticket),
                         key_for(file.id, key).bytes.data());
-  return fmt::format("files/{}/{}?ticket={}", file.id.value(), escaped_name(file.label.name),
+  return fmt::format("files/{}/{}?ticket={}", file.id.value(), base::percent_encoded(file.label.name),
                      base::to_hex(ticket));
 }
 
@@ -52,16 +51,6 @@ std::optional<std::string> open_ticket(std::string_view ticket, chat::FileId fil
     return std::nullopt;
   }
   return plain.substr(sizeof(std::uint64_t));
-}
-
-std::string escaped_name(std::string_view name) {
-  std::string escaped;
-  for (const char c : name) {
-    const auto byte = static_cast<unsigned char>(c);
-    const bool stays = byte < 0x80 && (std::isalnum(byte) != 0 || c == '.' || c == '-' || c == '_');
-    escaped += stays ? std::string(1, c) : fmt::format("%{:02X}", byte);
-  }
-  return escaped;
 }
 
 }  // namespace parley::service

@@ -19,7 +19,4 @@ namespace parley::service {
 [[nodiscard]] std::optional<std::string> open_ticket(std::string_view ticket, chat::FileId file,
                                                      const chat::TokenKey& key, std::int64_t now_unix_ms);
 
-// As a part of a path, and as RFC 8187 wants it.
-[[nodiscard]] std::string escaped_name(std::string_view name);
-
 }  // namespace parley::service
