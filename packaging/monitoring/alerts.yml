@@ -26,7 +26,7 @@ groups:
         expr: parley_lacking_chunks > 0
         for: 10m
         labels: {severity: warning}
-        annotations: {summary: "{{ $labels.instance }} lacks files. Free its disk, or start the nodes that have them."}
+        annotations: {summary: "{{ $labels.instance }} lacks files. Unless it is still fetching them, free its disk, or start the nodes that have them."}
       - alert: ParleyDiskFills
         expr: parley_disk_full == 1 or parley_disk_free_bytes < 2^30
         for: 5m

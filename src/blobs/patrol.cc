@@ -53,6 +53,16 @@ Report Patrol::report(const Check& check) {
   return round_ ? round_->report : Report();
 }
 
+std::uint64_t Patrol::lacking() const {
+  if (!round_ || round_->next_shelf == 0) {
+    return listed_.report.lacking;
+  }
+  const std::uint64_t seen = round_->report.lacking + round_->missing.size() + round_->fetching;
+  // Hashes are spread evenly: the shelves to come lack as many as those so far.
+  const std::uint64_t unseen = (seen + round_->report.mended) * (base::kShelves - round_->next_shelf);
+  return std::max(listed_.report.lacking, seen + (unseen + round_->next_shelf - 1) / round_->next_shelf);
+}
+
 Time Patrol::next_step_at() const {
   if (!round_) {
     const bool is_awaited = listed_.wanted > listed_.done || read_.wanted > read_.done;
@@ -156,7 +166,7 @@ void Patrol::end_round(Round round) {
   store_.end_collecting();
   Report& report = round.report;
   report.is_finished = true;
-  if (report.lacking > 0 && lacking() > 0) {  // once may be a file that was deleted meanwhile
+  if (report.lacking > 0 && listed_.report.lacking > 0) {  // once may be a file that was deleted meanwhile
     ports_.warn(std::to_string(report.lacking) +
                 " chunks of files are missing here, and cannot be fetched now");
   }

@@ -22,8 +22,8 @@ class Patrol {
   void hold(bool is_held);
   // How far it is; and sees to it.
   [[nodiscard]] Report report(const Check& check);
-  // Of the last round.
-  [[nodiscard]] std::uint64_t lacking() const { return listed_.report.lacking; }
+  // Of the last round; while one fetches, about what it still has to.
+  [[nodiscard]] std::uint64_t lacking() const;
 
   // Nothing: the read has failed.
   void on_named(const std::optional<base::NamedBlobs>& named);

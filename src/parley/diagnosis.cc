@@ -70,6 +70,13 @@ Complaint of_disk(const NodeReport& node) {
   return {};
 }
 
+Complaint of_files(const NodeReport& node) {
+  return node.lacking_chunks == 0
+             ? Complaint()
+             : complain(Health::wrong, fmt::format("lacks about {:.0f} chunks of files", node.lacking_chunks),
+                        "wipe or remove no other node now; parley cluster verify waits for it, or says why");
+}
+
 Complaint of_clock(const NodeReport& node) {
   const double ahead_s = node.clock_ahead_s.value_or(0);
   if (std::abs(ahead_s) <= kClockApart_s) {
@@ -129,6 +136,7 @@ struct Examination {
 constexpr Examination kExaminations[] = {
     {"nodes", of_troubles, "none tells of trouble"},
     {"disk", of_disk, "room and speed are enough"},
+    {"files", of_files, "no node lacks any"},
     {"clock", of_clock, "within 5 s of this machine's"},
     {"certificates", of_certificate, "none expires within 14 days; nothing leaves a machine in clear"}};
 

@@ -17,6 +17,7 @@ struct NodeReport {
   bool is_foreign = false;  // of another cluster than the node on this machine
   bool is_disk_full = false;
   std::optional<double> free_bytes;
+  double lacking_chunks = 0;
   std::optional<double> sync_s;              // the mean
   std::optional<double> clock_ahead_s;       // of this machine's, at the least
   std::optional<double> certificate_left_s;  // nothing: it has none
@@ -35,7 +36,7 @@ struct NodeSeen {
 enum class Health : std::uint8_t { ok, warning, wrong };
 
 struct Finding {
-  std::string subject;  // majority, ports, nodes, disk, clock, certificates, versions
+  std::string subject;  // majority, ports, nodes, disk, files, clock, certificates, versions
   Health health = Health::ok;
   std::string what;
   std::string cure;

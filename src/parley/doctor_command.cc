@@ -52,6 +52,7 @@ std::optional<NodeReport> report_of(const base::Address& address, const std::str
                     .is_writable = metric("parley_writable") == 1,
                     .is_disk_full = metric("parley_disk_full") == 1,
                     .free_bytes = metric("parley_disk_free_bytes"),
+                    .lacking_chunks = metric("parley_lacking_chunks").value_or(0),
                     .takes_clear = metric("parley_tls_only") != 1};
   const std::string its_cluster = label_in(metrics, "parley_cluster_info{id=\"");
   report.is_foreign = !its_cluster.empty() && !cluster_id.empty() && its_cluster != cluster_id;
@@ -145,10 +146,10 @@ ExitCode doctor(Session& session, const std::string& data) {
 
 void add_doctor_command(Command& cluster) {
   const auto data = std::make_shared<std::string>();
-  Command& command =
-      add_command(cluster, "doctor",
-                  "Looks at majority, ports, disks, clocks, certificates and versions, and says what to do",
-                  "parley cluster doctor --data /var/lib/parley");
+  Command& command = add_command(
+      cluster, "doctor",
+      "Looks at majority, ports, disks, files, clocks, certificates and versions, and says what to do",
+      "parley cluster doctor --data /var/lib/parley");
   command.options = {data_option(*data)};
   command.run = [data](Session& session) { return doctor(session, *data); };
 }

@@ -226,8 +226,8 @@ void remove_node(const CallPtr<v1::RemoveNodeRequest, v1::RemoveNodeResponse>& c
               });
   };
   const node::NodeStatus status = call->node().status();
-  const auto leaving = std::ranges::find(status.nodes, base::NodeId(id), &node::PeerView::id);
-  if (call->request().force() || !status.is_leader || leaving == status.nodes.end() || !leaving->healthy) {
+  if (call->request().force() || !status.is_leader ||
+      std::ranges::count(status.nodes, base::NodeId(id), &node::PeerView::id) == 0) {
     remove({});
   } else {
     const auto now = std::chrono::steady_clock::now();

@@ -246,10 +246,11 @@ TEST_F(Orders, NoNodeGoesWithFilesThatTheOthersLack) {
   EXPECT_EQ(remove(true, {}), "FILES_NOT_COPIED");
   EXPECT_EQ(remove(true, blobs::Report()), "FILES_NOT_COPIED");
   EXPECT_EQ(remove(true, lacking), "FILES_NOT_COPIED");
+  EXPECT_EQ(remove(false, lacking), "FILES_NOT_COPIED");  // it may only be stopped
   EXPECT_TRUE(taken_.empty());
   EXPECT_EQ(remove(true, whole), "ok");
   EXPECT_EQ(remove(true, {}, true), "ok");
-  EXPECT_EQ(remove(false, {}), "ok");
+  EXPECT_EQ(remove(false, whole), "ok");
 }
 
 }  // namespace
