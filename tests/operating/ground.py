@@ -152,10 +152,11 @@ class Ground(unittest.TestCase):
             cluster.tls.verify_flags |= ssl.VERIFY_X509_STRICT
         return cluster
 
-    def certify(self, name: str, authority: str, subject: str, days: int = 30, hosts: str = "IP:127.0.0.1") -> tuple[Path, Path]:
+    def certify(self, name: str, authority: str, subject: str, days: int = 30, hosts: str = "IP:127.0.0.1",
+                *extensions: str) -> tuple[Path, Path]:
         """By OpenSSL's own command: the certificate's file and the key's."""
         request = self.command("openssl", "req", *NEW_KEY, "-keyout", f"{name}.key", "-subj", f"/CN={subject}",
-                               "-addext", f"subjectAltName={hosts}")
+                               *(word for each in (f"subjectAltName={hosts}", *extensions) for word in ("-addext", each)))
         self.command("openssl", "x509", "-req", "-CA", f"{authority}/authority.crt", "-CAkey", f"{authority}/authority.key",
                      "-copy_extensions", "copy", "-days", days, "-out", f"{name}.crt", stdin=request)
         return self.folder / f"{name}.crt", self.folder / f"{name}.key"

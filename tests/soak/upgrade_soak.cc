@@ -41,16 +41,16 @@ class Upgrade : public ::testing::Test {
     say("node {} is {}: {} sends, longest gap {} ms", node, is_new ? "upgraded" : "of the last release again",
         crowd_.acknowledged(), crowd_.take_longest_gap().count());
   }
-  // At node 1. Empty: done.
-  std::string why_no_room() {
+  // At node 1, of the newest format. Empty: done.
+  std::string why_no_file() {
     const auto api = grpc_api(cluster_, {1});
     const World world{.api = api.get()};
     Person maker(world, "maker");
     EXPECT_TRUE(maker.sign_up() || maker.log_in());
-    v1::CreateRoomRequest request;
-    request.set_name("general");
-    v1::CreateRoomResponse response;
-    const auto made = api->call("CreateRoom", maker.token(), request, response);
+    v1::CreateFileRequest request;
+    request.set_name("empty");
+    v1::CreateFileResponse response;
+    const auto made = api->call("CreateFile", maker.token(), request, response);
     return made ? "" : made.error().reason;
   }
   void expect_nothing_lost(const std::string& name) {
@@ -72,11 +72,11 @@ TEST_F(Upgrade, OneNodeAfterAnotherAndBack) {
   crowd_.wait_for_more(500);
   change(1, true);
   change(2, true);
-  EXPECT_EQ(why_no_room(), "UPGRADE_UNFINISHED");
+  EXPECT_EQ(why_no_file(), "UPGRADE_UNFINISHED");
   change(1, false);
   change(1, true);
   change(3, true);
-  EXPECT_TRUE(wait_until([this] { return why_no_room().empty(); }));
+  EXPECT_TRUE(wait_until([this] { return why_no_file().empty(); }));
   change(2, true);
   expect_nothing_lost("upgrade");
 }
