@@ -92,8 +92,14 @@ std::expected<void, std::string> NewFile::write(std::string_view bytes) {
   return {};
 }
 
-std::expected<void, std::string> NewFile::keep() {
-  if (::fsync(file_.number()) != 0 || ::rename(draft_.c_str(), path_.c_str()) != 0) {
+std::expected<void, std::string> NewFile::keep_if_new() { return keep_as(RENAME_NOREPLACE); }
+
+std::expected<void, std::string> NewFile::keep_as(unsigned rename_flags) {
+  const auto renamed = [this](unsigned flags) {
+    return ::renameat2(AT_FDCWD, draft_.c_str(), AT_FDCWD, path_.c_str(), flags) == 0;
+  };
+  // NFS knows no flags.
+  if (::fsync(file_.number()) != 0 || !(renamed(rename_flags) || (errno == EINVAL && renamed(0)))) {
     return file_trouble("write", path_);
   }
   file_ = Descriptor(-1);

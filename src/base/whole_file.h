@@ -31,11 +31,14 @@ class NewFile {
   [[nodiscard]] std::expected<void, std::string> give_to_folder_owner();
   [[nodiscard]] std::expected<void, std::string> write(std::string_view bytes);
   // Once. It takes the place of what has its name.
-  [[nodiscard]] std::expected<void, std::string> keep();
+  [[nodiscard]] std::expected<void, std::string> keep() { return keep_as(0); }
+  // Instead: it fails where something has its name.
+  [[nodiscard]] std::expected<void, std::string> keep_if_new();
 
  private:
   NewFile(std::string path, std::string draft, Descriptor file)
       : path_(std::move(path)), draft_(std::move(draft)), file_(std::move(file)) {}
+  [[nodiscard]] std::expected<void, std::string> keep_as(unsigned rename_flags);
 
   std::string path_;
   std::string draft_;

@@ -35,6 +35,10 @@ std::uint64_t left_free_bytes(const wal::DiskRoom& disk) {
 
 }  // namespace
 
+bool is_in_store(const std::string& name) {
+  return name.starts_with(kMark) || (name.size() == 2 && base::from_hex(name));
+}
+
 Blob make_blob(std::string data) { return {hash_of(data), base::Payload(std::move(data))}; }
 
 bool is_whole(const Blob& blob) { return !blob.data.empty() && hash_of(blob.data.view()) == blob.hash; }
@@ -80,7 +84,7 @@ wal::DiskResult<void> Store::put(const Blob& blob) {
 }
 
 Kept Store::keep(const Blob& blob) {
-  if (!has_room()) {
+  if (!has_room() && get(blob.hash).empty()) {  // a retry takes no more
     return Kept::no_room;
   }
   const auto done = put(blob);

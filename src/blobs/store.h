@@ -16,6 +16,8 @@ namespace parley::blobs {
 
 inline constexpr const char* kFolder = "blobs";
 
+// Of a name in that folder.
+[[nodiscard]] bool is_in_store(const std::string& name);
 [[nodiscard]] Blob make_blob(std::string data);
 [[nodiscard]] bool is_whole(const Blob& blob);
 

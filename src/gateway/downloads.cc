@@ -57,17 +57,16 @@ class Download : public std::enable_shared_from_this<Download> {
   }
 
   void on_error(Exchange& exchange, const base::Error& error) {
-    if (outbox_) {
+    if (error.code == base::Code::unavailable && !std::exchange(is_stale_, true)) {
+      outbox_ ? ask_chunk() : ask_file();  // without a majority, what is here can still be read
+    } else if (outbox_) {
       outbox_->finish(error);
-    } else if (error.code == base::Code::unavailable && !std::exchange(is_stale_, true)) {
-      ask_file();  // without a majority, what is here can still be read
     } else {
       exchange.respond(no_file(error));
     }
   }
 
   void on_file(Exchanged exchange, v1::GetFileResponse& answer) {
-    is_stale_ = true;  // one barrier is enough
     head_ = file_head(asked_.file,
                       {answer.file().name(), answer.file().media_type(), answer.file().size_bytes()});
     left_bytes_ = head_.response.length_bytes();

@@ -105,10 +105,11 @@ bool is_unread(const v1::NodeFiles& node, const v1::VerifyNodesResponse& states)
 base::Result<v1::VerifyFilesResponse> verify_files(client::Admin& admin, const client::AdminCall& call,
                                                    const v1::VerifyNodesResponse& states,
                                                    Progress& progress) {
-  constexpr int kMostSilences = 5;
+  using Clock = std::chrono::steady_clock;
   v1::VerifyFilesRequest request;
   request.set_position(states.position());
-  for (int silences = 0;;) {
+  std::string told;
+  for (Clock::time_point told_at = Clock::now();;) {
     auto answer = admin.read<v1::VerifyFilesResponse>(request, call);
     if (!answer) {
       const bool is_older = answer.error().code == base::Code::unimplemented;
@@ -119,10 +120,12 @@ base::Result<v1::VerifyFilesResponse> verify_files(client::Admin& admin, const c
     if (busy == answer->nodes().end()) {
       return answer;
     }
-    if (silences = busy->silent() ? silences + 1 : 0; silences == kMostSilences) {
+    if (const std::string news = busy->SerializeAsString(); std::exchange(told, news) != news) {
+      told_at = Clock::now();
+    } else if (Clock::now() - told_at > 3 * call.timeout) {  // its disk hangs, or it cannot read its state
       return std::unexpected(
           base::refused(base::Code::unavailable, "FILES_NOT_READ",
-                        fmt::format("node {} does not tell of its files", busy->node_id())));
+                        fmt::format("node {} gets no further with its files", busy->node_id())));
     }
     progress.set(fmt::format("node {} reads its files: {} chunks", busy->node_id(), busy->chunks()));
   }

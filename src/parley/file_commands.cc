@@ -11,6 +11,7 @@
 #include "base/whole_file.h"
 #include "client/transfer.h"
 #include "parley/app.h"
+#include "parley/local_file.h"
 #include "parley/terminal_text.h"
 #include "parley/uploads.h"
 #include "parley/values.h"
@@ -87,17 +88,11 @@ ExitCode delete_file(Errand& errand, const FileWords& typed) {
   return errand.write<v1::DeleteFileResponse>(request, fmt::format("file {} is deleted", typed.id));
 }
 
-// Its sender chose the name: it becomes no path, no hidden file and no option.
 std::string place_for(const v1::File& file, const std::string& output) {
   if (std::error_code ignored; !output.empty() && !std::filesystem::is_directory(output, ignored)) {
     return output;
   }
-  std::string name = file.name();
-  std::ranges::replace(name, '/', '_');
-  if (name.starts_with('.') || name.starts_with('-')) {
-    name.front() = '_';
-  }
-  return std::filesystem::path(output) / name;
+  return std::filesystem::path(output) / harmless_name(file.name());
 }
 
 // No `into`: to standard output.
@@ -138,7 +133,7 @@ ExitCode save_file(Session& session, const v1::File& file, const FileWords& type
       code != ExitCode::done) {
     return code;
   }
-  if (const auto kept = saved->keep(); !kept) {
+  if (const auto kept = typed.overwrites ? saved->keep() : saved->keep_if_new(); !kept) {
     return session.fail_usage(kept.error());
   }
   print_line(session.json()

@@ -43,11 +43,13 @@ base::Result<void> upload_one(Session& session, const LocalFile& local, const st
   file.set_name(name);
   file.set_size_bytes(local.size_bytes);
   client::Client carrier(client::patient(session.client_options()));
-  return client::upload(carrier, file, {.stop = call.stop},
-                        [&](std::uint64_t offset_bytes, std::size_t size_bytes) {
-                          progress.set(transfer_line(file, offset_bytes));
-                          return local.read(offset_bytes, size_bytes);
-                        });
+  const auto done = client::upload(carrier, file, {.stop = call.stop},
+                                   [&](std::uint64_t offset_bytes, std::size_t size_bytes) {
+                                     progress.set(transfer_line(file, offset_bytes));
+                                     return local.read(offset_bytes, size_bytes);
+                                   });
+  // Deleted: whether an attempt before had sent it by then, the write will tell.
+  return !done && done.error().code == base::Code::not_found ? base::Result<void>() : done;
 }
 
 // An error has been told.
@@ -57,9 +59,11 @@ std::expected<std::vector<LocalFile>, ExitCode> open_all(Errand& errand, const U
   if (!limits) {
     return std::unexpected(limits.error());
   }
+  // An attempt before may have met another limit: only the cluster knows.
+  const std::uint64_t limit_bytes = typed.request_id.empty() ? limits->file_bytes() : base::kMaxFileBytes;
   std::vector<LocalFile> files;
   for (const std::string& path : typed.paths) {
-    auto file = LocalFile::open(path, std::min(typed.max_bytes, limits->file_bytes()));
+    auto file = LocalFile::open(path, std::min(typed.max_bytes, limit_bytes));
     if (!file) {
       return std::unexpected(errand.session().fail(file.error()));
     }

@@ -114,6 +114,14 @@ std::expected<void, std::string> empty_data_folder(wal::FileSystem& files, const
     std::ranges::sort(*segments);
     entries->insert(entries->begin(), segments->begin(), segments->end());
   }
+  if (const fs::path store = fs::path(path) / blobs::kFolder; fs::exists(store, error)) {
+    const auto shelves = list(store, blobs::is_in_store);
+    if (!shelves) {
+      return std::unexpected(shelves.error());
+    }
+    std::erase(*entries, store);  // it may be a disk of its own, or a link to one
+    entries->insert(entries->end(), shelves->begin(), shelves->end());
+  }
   for (const auto& entry : *entries) {
     if (!error) {
       fs::remove_all(entry, error);

@@ -107,10 +107,12 @@ void read_file(const CallPtr<v1::ReadFileRequest, v1::ReadFileResponse>& call) {
 void verify_files(const CallPtr<v1::VerifyFilesRequest, v1::VerifyFilesResponse>& call) {
   read_as_anybody(call, false, [call](chat::Reader& reader, const node::AsOf& as_of) {
     const auto space = reader.file_space({});
-    if (!refused_any(*call, space,
-                     check_that(call->request().position() <= as_of.position.value(), "position",
-                                "one that the log has reached"))) {
-      space->cluster_used_bytes == 0 ? call->succeed() : survey_files(call);
+    if (space && space->cluster_used_bytes == 0) {
+      call->succeed();
+    } else if (!refused_any(*call, space,
+                            check_that(call->request().position() <= as_of.position.value(), "position",
+                                       "one that the log has reached"))) {
+      survey_files(call);
     }
   });
 }

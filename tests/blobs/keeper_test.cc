@@ -50,6 +50,7 @@ TEST_F(Keepers, LearnersAndFullDisksDoNotCount) {
   cluster_.run_for(5s);
   EXPECT_TRUE(node(2).has(blob_));
   node(2).disk->set_capacity_bytes(100'000);
+  node(2).damage(blob_);
   node(1).view.voters.erase(base::NodeId(3));
   EXPECT_EQ(upload(), "NO_ROOM_FOR_FILES");
   node(2).is_cut_off = true;
@@ -110,6 +111,33 @@ TEST_F(Keepers, ASilentNodeHoldsNobodyUpAndItsLinkIsNotFilled) {
   EXPECT_EQ(node(3).heard_bytes, 2 * base::kChunkBytes);
   node(3).is_cut_off = false;
   node(2).is_cut_off = true;
+  EXPECT_EQ(upload(), "ok");
+}
+
+TEST_F(Keepers, AWipedNodeSaysThatItLacksFilesUntilItHasAll) {
+  std::vector<Blob> blobs;
+  for (int i = 0; i < 100; ++i) {
+    cluster_.upload(node(1), blobs.emplace_back(make_blob(std::to_string(i))), [](const auto&) {});
+  }
+  cluster_.run_for(10s);
+  node(3).wipe();
+  node(3).start();
+  int looks = 0;
+  for (std::ptrdiff_t has = 0; has < std::ssize(blobs) && !HasFailure(); looks += has > 0 ? 1 : 0) {
+    cluster_.run_for(1ms);
+    has = std::ranges::count_if(blobs, [this](const Blob& blob) { return node(3).has(blob); });
+    node(3).act([&](Keeper& keeper) {
+      EXPECT_TRUE(has == 0 || has == std::ssize(blobs) || keeper.patrol().lacking() > 0) << has;
+    });
+  }
+  EXPECT_GT(looks, 10);
+  cluster_.run_for(1s);
+  node(3).act([](Keeper& keeper) { EXPECT_EQ(keeper.patrol().lacking(), 0U); });
+}
+
+TEST_F(Keepers, ARetryNeedsNoMoreRoom) {
+  ASSERT_EQ(upload(), "ok");
+  std::ranges::for_each(cluster_.nodes, [](SimulatedNode& each) { each.disk->set_capacity_bytes(100'000); });
   EXPECT_EQ(upload(), "ok");
 }
 

@@ -49,6 +49,13 @@ TEST_F(Downloads, ALinkIsGoodForAnHour) {
   EXPECT_EQ(connection.ask("GET", path_).status, 401);
 }
 
+TEST_F(Downloads, NoPartOfOneRestsOnAStateThatIsBehind) {
+  api_.node.freeze_stale_reads(true);
+  ASSERT_TRUE(write(1));
+  EXPECT_TRUE(connect().ask("GET", path_).body == content_);
+  api_.node.freeze_stale_reads(false);
+}
+
 TEST_F(Downloads, OneThatCannotGoOnIsNotTakenForWhole) {
   ASSERT_TRUE(write(1));
   api_.node.blobs().kept.erase(blobs::make_blob("end").hash);

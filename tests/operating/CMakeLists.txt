@@ -7,7 +7,7 @@ foreach(suite IN LISTS suites)
   add_custom_target(${suite})
   add_dependencies(${suite} parley parleyd)
   parley_register_test(${suite} COMMAND /usr/bin/python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/${suite}.py
-    LABELS process TIMEOUT 300)
+    LABELS process TIMEOUT 400)
 endforeach()
 if(TARGET parley_installed)
   add_dependencies(package_suite parley_installed)

@@ -97,6 +97,7 @@ class Backup(Ground):
             self.assertEqual(base64.b64decode(cluster.call("FileService/ReadFile", token, fileId=5)["data"]), b"a file of format 2\n")
             mark = "of-cluster-" + cluster.call("ClusterService/GetStatus", token)["clusterId"]
             wait_until(lambda: [path.name for path in self.folder.glob("n1/blobs/of-*")] == [mark], "the blobs are this cluster's alone")
+            begin(cluster, 2 if "--restore" in way else 3)  # somebody to survive
             cluster.stop()
 
     def test_an_export_has_all_of_ones_own_and_text_stays_text(self) -> None:

@@ -1,5 +1,7 @@
 #!/usr/bin/env python3
 """Files on real nodes, through the command line and by GET, while nodes die and disks fail."""
+import contextlib
+import fcntl
 import hashlib
 import itertools
 import os
@@ -89,6 +91,30 @@ class Files(Team):
             self.assertIn(words, self.shell(line, code), line)
         self.assertEqual(self.by("ann", "files", "--mine"), before)
 
+    def test_a_retry_hears_of_its_message_whatever_came_since(self) -> None:
+        self.move_in(1)
+        once = f"echo text | ann send bob --request-id {request_id()} --file -"
+        sent = self.shell(once)
+        self.by("ann", "delete-file", self.newest())
+        self.by("ann", "admin", "limits", "--file", "1")
+        self.assertEqual(self.shell(once), sent)
+
+    def test_an_export_takes_files_along(self) -> None:
+        self.move_in(1)
+        self.by("ann", "delete-file", self.send(b"deleted"))
+        self.send(b"lost" * 99)
+        flip(self.blobs(1)[hashes_of(b"lost" * 99).pop()])
+        file = self.send(content := random.randbytes(CHUNK + 1), '."<ä>#.bin')
+        self.by("bob", "export", "out", "--files")
+        self.assertTrue((self.folder / f'out/files/{file}/_"<ä>#.bin').read_bytes() == content)
+        self.assertRegex((self.folder / "out/messages.html").read_text(),
+                         f'file deleted.*\n.*file lost.*\n.*href="files/{file}/_%22%3C%C3%A4%3E%23.bin" dir="auto">."&lt;ä&gt;#.bin</a>')
+
+    def test_gets_side_by_side_overwrite_nothing(self) -> None:
+        self.move_in(1)
+        files = " ".join(self.send(random.randbytes(20 * CHUNK)) for _ in range(4))
+        self.assertEqual(self.shell(f"for file in {files}; do bob get $file & done; wait").count("saved"), 1)
+
     def test_a_browser_runs_nothing_of_a_file(self) -> None:
         self.move_in(1)
         for name, shown_as in (("a.html", ""), ("a.svg", ""), ("a.exe", ""), ("a.pdf", "application/pdf"), ("a.csv", "text/plain; charset=utf-8")):
@@ -169,12 +195,29 @@ class Files(Team):
         for node in self.nodes.ids:
             flip(self.blobs(node)[last])
         self.assertIn("1 LACKING", self.parley("cluster", "verify", "--data", "n1", code=1))
+        self.assertIn("lacks about 1 chunks", self.parley("cluster", "doctor", "--data", "n1", code=1))
         self.assertIn("1 of their 3 chunks missing", self.parley("cluster", "backup", "b", "--data", "n1", code=1))
         self.assertIn("No node has a good copy", self.by("bob", "get", whole, code=1))
         self.assertEqual(list(self.folder.glob("a.bin*")), [])
         self.by("ann", "delete-file", whole)
         self.all_keep(hashes_of(content[:CHUNK]))
         self.assertEqual((self.get(whole)[0], self.get(part)[0]), (404, 200))
+
+    def test_verify_ends_where_a_disk_hangs(self) -> None:
+        self.move_in()
+        self.send(b"text")
+        self.all_keep(hashes_of(b"text"))
+        blob, = self.blobs(2).values()
+        self.addCleanup(signal.signal, signal.SIGIO, signal.signal(signal.SIGIO, signal.SIG_IGN))
+        held = self.enterContext(blob.open())
+
+        def is_leased() -> bool:
+            """Then whoever opens it waits."""
+            with contextlib.suppress(BlockingIOError):
+                return fcntl.fcntl(held, fcntl.F_SETLEASE, fcntl.F_WRLCK) == 0
+            return False
+        wait_until(is_leased, "the node has closed it")
+        self.assertIn("node 2 gets no further", self.parley("--timeout", 2, "cluster", "verify", "--data", "n1", code=3))
 
     def test_a_backup_has_also_what_its_node_lacks(self) -> None:
         self.move_in()

@@ -62,6 +62,20 @@ TEST_F(DataFolder, IsEmptiedBesideWhatFileSystemsAndDesktopsPutThere) {
   }
 }
 
+TEST_F(DataFolder, ADiskOfItsOwnForFilesIsEmptiedAndStays) {
+  fs::create_directories(path_ / ".snapshot/disk/0a");
+  fs::create_directory(path_ / ".snapshot/disk/lost+found");
+  fs::create_directory_symlink(".snapshot/disk", path_ / "blobs");
+  for (const char* name : {"blobs/0a/0a1b", "blobs/of-cluster-1", "blobs/thesis.tex"}) {
+    put(name);
+  }
+  ASSERT_FALSE(empty());
+  fs::remove(path_ / "blobs/thesis.tex");
+  ASSERT_TRUE(empty());
+  EXPECT_TRUE(fs::remove(path_ / "blobs/lost+found"));
+  EXPECT_TRUE(fs::is_empty(path_ / ".snapshot/disk"));
+}
+
 TEST_F(DataFolder, IsLeftAloneWhereItHoldsAnythingElse) {
   put("state.db");
   put(kSegment);
