@@ -15,20 +15,31 @@ test.each([false, true])('a position goes, and all before it stays (little-endia
 
 test('what is cut short or packed is not called clean', () => {
   expect(blankLocation(exif().subarray(0, -1))).toBe('unknown');
-  expect(blankLocation(Buffer.from('zTXtRaw profile type exif'))).toBe('unknown');
+  expect(blankLocation(Buffer.from('brobExif'))).toBe('unknown');
 });
 
 test('a position goes from XMP, too', () => {
-  const bytes = Buffer.from('<a exif:GPSLatitude="52,3N" dc:title="x"><exif:GPSLongitude>13E</exif:GPSLongitude></a>');
+  const bytes = Buffer.from('<a exif:GPSLatitude="52,3N" dc:title="x"><exif:GPSLongitude>13E</exif:GPSLongitude><e:GPSLatitude xmlns:e="x">52N</e:GPSLatitude></a>');
   expect(blankLocation(bytes)).toBe('found');
   expect(bytes.toString().replace(/ +/gu, ' ')).toBe('<a dc:title="x"> </a>');
 });
 
-test("a PNG's checksum is right afterwards", () => {
-  const png = Buffer.concat([Buffer.from('\x89PNG\r\n\x1a\n\0\0\0', 'latin1'), Buffer.from([exif().length]), Buffer.from('eXIf'), exif(), Buffer.alloc(4)]);
-  blankLocation(png);
+const pngOf = (chunk: string): Buffer => Buffer.from(`\x89PNG\r\n\x1a\n\0\0\0${String.fromCharCode(chunk.length - 4)}${chunk}\0\0\0\0`, 'latin1');
+
+test.each([
+  ['EXIF', `eXIf${exif().toString('latin1')}`],
+  ["ImageMagick's copy of EXIF", `tEXtexif:GPSLatitude\0${kLatitude}`],
+  ['packed EXIF', `zTXtRaw profile type exif\0\0${kLatitude}`],
+  ['packed XMP', `iTXtXML:com.adobe.xmp\0\x01\0\0\0${kLatitude}`],
+])('a position goes from %s in a PNG, whose checksum is right afterwards', (_name, chunk) => {
+  const png = pngOf(chunk);
+  expect(blankLocation(png)).toBe('found');
   expect(png.includes(kLatitude)).toBe(false);
   expect(png.subarray(-4)).toEqual(gzipSync(png.subarray(12, -4)).subarray(-8, -4).reverse()); // gzip ends with the same sum
+});
+
+test("a screenshot's XMP is no position", () => {
+  expect(blankLocation(pngOf('iTXtXML:com.adobe.xmp\0\0\0\0\0<exif:UserComment>Screenshot</exif:UserComment>'))).toBe('none');
 });
 
 test('sizes are decimal', () => {

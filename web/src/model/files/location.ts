@@ -11,10 +11,11 @@ const kValue_bytes = [0, 1, 1, 2, 4, 8, 1, 1, 2, 4, 8, 4, 8]; // by type
 const kLongestValue_bytes = 1_024;
 
 const kXmpName = String.raw`[\w-]{1,20}:(?:GPS\w*|Latitude|Longitude)`;
-const kXmpProperty = new RegExp(String.raw`\s${kXmpName}\s*=\s*(["'])[^\0<]*?\1|<(${kXmpName})>[^\0<]*</\2>`, 'gi');
+const kXmpProperty = new RegExp(String.raw`\s${kXmpName}\s*=\s*(["'])[^\0<]*?\1|<(${kXmpName})(?:\s[^\0<>]*)?>[^\0<]*</\2>`, 'gi');
 const kFilmPlace = /©xyz[^]{4}[+-][\d.+-]{8,}/gu;
-// Metadata in a PNG's text, compressed or in hex; or in JPEG XL's compressed box.
-const kPacked = /Raw profile type (?:exif|APP1|xmp)|zTXtXML:com\.adobe\.xmp|iTXtXML:com\.adobe\.xmp\0[^\0]|brob(?:Exif|xml )/u;
+// A PNG's texts that go as a whole: ImageMagick's copies of single tags, and metadata that is compressed or in hex.
+const kPngText = /^(?:(?:tEX|zTX|iTX)t(?:\w+:GPS\w*itude|Raw profile type (?:exif|APP1|xmp))|zTXtXML:com\.adobe\.xmp|iTXtXML:com\.adobe\.xmp\0[^\0])/u;
+const kPacked = /brob(?:Exif|xml )/u; // JPEG XL's compressed box
 
 const viewOf = (bytes: Uint8Array): DataView => new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
 
@@ -50,13 +51,20 @@ function crc32(bytes: Uint8Array): number {
   return ~crc;
 }
 
-function mendPngChecksums(png: Uint8Array, text: string): void {
+// Also mends the checksums of what was overwritten before.
+function blankPngTexts(png: Uint8Array, text: string): Location {
   const view = viewOf(png);
+  let location: Location = 'none';
   for (let at = 8; at + 12 <= png.length; ) {
     const end = at + 8 + view.getUint32(at);
+    if (kPngText.test(text.slice(at + 4, end))) {
+      png.fill(0, at + 4, end).set(new TextEncoder().encode('frEe'), at + 4); // a chunk that readers skip
+      location = 'found';
+    }
     if (end + 4 <= png.length && !text.startsWith('IDAT', at + 4)) view.setInt32(end, crc32(png.subarray(at + 4, end)));
     at = end + 4;
   }
+  return location;
 }
 
 export function blankLocation(bytes: Uint8Array): Location {
@@ -70,7 +78,7 @@ export function blankLocation(bytes: Uint8Array): Location {
     bytes.set(new TextEncoder().encode('free'.padEnd(box.length, '\0')), index);
     finds.push('found');
   }
-  if (text.startsWith('PNG', 1)) mendPngChecksums(bytes, text);
+  if (text.startsWith('PNG', 1)) finds.push(blankPngTexts(bytes, text));
   if (finds.includes('unknown') || kPacked.test(text)) return 'unknown';
   return finds.includes('found') ? 'found' : 'none';
 }
