@@ -9,6 +9,7 @@ export class FakeFiles {
   readonly held = new Map<bigint, { readonly file: File; readonly chunks: Uint8Array[] }>();
   writes = 0;
   isFull = false;
+  isBehind = false; // whoever answers has no majority, and has heard of no file
   loseCreations = 0; // so many of the next are done, and their answers lost
   private readonly results = new Map<string, bigint>(); // 0: refused
 
@@ -43,7 +44,10 @@ export class FakeFiles {
       this.writes += 1;
       return {};
     });
-    rpc(methods.getFile, ({ fileId }) => ({ writtenBytes: BigInt(this.bytes(fileId).length), complete: this.isComplete(fileId) }));
+    rpc(methods.getFile, ({ fileId, stale }) => {
+      if (this.isBehind) throw stale ? this.refusal(Code.NotFound, 'FILE_NOT_FOUND') : this.refusal(Code.Unavailable, 'NO_LEADER');
+      return { writtenBytes: BigInt(this.bytes(fileId).length), complete: this.isComplete(fileId) };
+    });
     rpc(methods.readFile, ({ fileId, offsetBytes }) => ({ data: this.find(fileId).chunks[Number(offsetBytes) / kChunk_bytes]! }));
     rpc(methods.deleteFile, ({ fileId }) => {
       this.held.delete(fileId);

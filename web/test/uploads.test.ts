@@ -150,6 +150,25 @@ test('a message is not sent without a file that is refused after Enter', async (
   expect([timeline.tray.items.value.length, bodies(timeline)]).toEqual([8, []]);
 });
 
+test('a node that is behind does not make a file count as deleted', async () => {
+  send(fileOf('new', 'x'));
+  await until(() => marks(timeline)[0] === 'committed');
+  const { files } = tabs[0]!.app.team.value!;
+  const file = timeline.messages.value[0]!.files![0]!;
+  cluster.files.isBehind = true;
+  expect([await files.address(file.id), files.isGone(file)]).toMatchObject([{ message: expect.stringMatching(/Try again/u) as string }, false]);
+  cluster.files.isBehind = false;
+  cluster.files.held.clear();
+  await files.address(file.id);
+  expect(files.isGone(file)).toBe(true);
+});
+
+test('a name of more bytes than a node takes is cut before its ending', async () => {
+  send(fileOf(`${'議'.repeat(100)}.docx`, 'x'));
+  await until(() => cluster.messages.length > 0);
+  expect(cluster.messages[0]!.body).toBe(`${'議'.repeat(83)}.docx`);
+});
+
 test.each([['image/png', true], ['image/svg+xml', false], ['text/html', false]])('%s gets a URL of this origin: %s', async (type, gets) => {
   send(fileOf('picture', 'x', type));
   await until(() => marks(timeline)[0] === 'committed');

@@ -15,7 +15,7 @@ export const kNewest = 2n ** 64n; // behind every position
 export class Reading {
   constructor(
     private readonly caller: Caller,
-    readonly isReadOnly: () => boolean,
+    private readonly isReadOnly: () => boolean,
   ) {}
 
   async read<I extends DescMessage, O extends DescMessage>(

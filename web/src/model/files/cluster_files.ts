@@ -1,8 +1,9 @@
 // What is asked about files, and done to them.
 import { signal } from '@preact/signals';
+import type { DescMessage, DescMethodUnary, MessageInitShape } from '@bufbuild/protobuf';
 
 import { AdminService, FileService } from '../../gen/parley/v1/api_pb';
-import type { Caller } from '../../api/caller';
+import type { Caller, CallOptions } from '../../api/caller';
 import { CallError } from '../../api/errors';
 import type { Outcome } from '../contract';
 import { answered, dateOf, finished, type Reading } from '../reading';
@@ -19,6 +20,8 @@ const kPageSize = 30;
 const kReadsAtOnce = 2;
 const kJpeg = 'image/jpeg';
 const methods = FileService.method;
+
+const isNotFound = (error: unknown): error is CallError => error instanceof CallError && error.reason === 'FILE_NOT_FOUND';
 
 export class ClusterFiles implements Files {
   private readonly gone = signal<ReadonlySet<bigint>>(new Set()); // as found out here: no event tells of it
@@ -56,7 +59,7 @@ export class ClusterFiles implements Files {
   }
 
   address(fileId: bigint) {
-    return answered(this.about(fileId, this.reading.read(methods.getFile, (stale) => ({ fileId, stale }))), ({ path }) => `${this.caller.nodes.pick()}/${path}`);
+    return answered(this.read(methods.getFile, { fileId }), ({ path }) => `${this.caller.nodes.pick()}/${path}`);
   }
 
   shared(conversationId: bigint, pageToken: string) {
@@ -109,15 +112,22 @@ export class ClusterFiles implements Files {
   private readChunk(fileId: bigint, at: number, preview: boolean, stop: AbortSignal): Promise<BlobPart> {
     return this.reads.run(async () => {
       stop.throwIfAborted();
-      const reading = this.reading.read(methods.readFile, (stale) => ({ fileId, offsetBytes: BigInt(at), preview, stale }), kChunkTimes);
-      return (await this.about(fileId, reading)).data as BlobPart;
+      return (await this.read(methods.readFile, { fileId, offsetBytes: BigInt(at), preview }, kChunkTimes)).data as BlobPart;
     });
+  }
+
+  private read<I extends DescMessage, O extends DescMessage>(method: DescMethodUnary<I, O>, request: MessageInitShape<I> & { fileId: bigint }, options?: CallOptions) {
+    let isStale = false;
+    const reading = this.reading.read(method, (stale) => ({ ...request, stale: (isStale = stale) }), options);
+    return this.about(request.fileId, reading.catch((error: unknown) => {
+      // Without a majority the answer may be that of a node which has not heard of the file yet.
+      throw isStale && isNotFound(error) ? new CallError('unavailable', 'NO_LEADER', error.message, error.attempt) : error;
+    }));
   }
 
   private about<T>(fileId: bigint, call: Promise<T>): Promise<T> {
     return call.catch((error: unknown) => {
-      // Without a majority the answer may be that of a node which has not heard of the file yet.
-      if (error instanceof CallError && error.reason === 'FILE_NOT_FOUND' && !this.reading.isReadOnly()) this.noteGone(fileId);
+      if (isNotFound(error)) this.noteGone(fileId);
       throw error;
     });
   }

@@ -10,6 +10,7 @@ import { blankLocation } from './location';
 import { previewOf, type Scaled } from './scaling';
 
 const kMostFiles = 10;
+const kLongestName_bytes = 255;
 const kWaitForLimits_ms = 2_000; // after that the file is taken, and the cluster decides later
 
 interface Prepared {
@@ -29,9 +30,14 @@ async function prepare(file: File): Promise<Prepared> {
   return { location, ...(location !== 'none' && { blanked: new Blob([bytes]) }), scaled: await previewOf(file) };
 }
 
+// Windows and macOS count characters, a node counts bytes. The ending stays.
+function fitting(name: string): string {
+  return new Blob([name]).size > kLongestName_bytes ? fitting(name.replace(/.(?=(\.\w{1,8})?$)/su, '')) : name;
+}
+
 function attachmentOf({ file, location, blanked = file, scaled }: Item, keepsLocation: boolean): Attachment {
   return {
-    facts: { name: file.name, mediaType: file.type, sizeBytes: file.size, width: scaled?.width ?? 0, height: scaled?.height ?? 0, previewBytes: scaled?.jpeg.size ?? 0 },
+    facts: { name: fitting(file.name), mediaType: file.type, sizeBytes: file.size, width: scaled?.width ?? 0, height: scaled?.height ?? 0, previewBytes: scaled?.jpeg.size ?? 0 },
     data: keepsLocation && location === 'found' ? file : blanked,
     preview: scaled?.jpeg,
   };
