@@ -283,6 +283,7 @@ export class Feed implements WatchHandler {
       case 'outbox':
         if (message.sent) this.handler.onSent(fromBinary(MessageSchema, message.sent));
         return;
+      case 'upload':
       case 'in_front':
       case 'beat':
       case 'left':
