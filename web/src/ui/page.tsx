@@ -108,7 +108,8 @@ function OpenDialog() {
 
 function Shell() {
   const view = useView();
-  const { people } = useTeam();
+  const team = useTeam();
+  const { people } = team;
   useEffect(() => pollPresence(people), [people]);
   const isLive = useComputed(() => view.app.connection.value.kind === 'live'); // a tab that follows is told so with every heartbeat
   useSignalEffect(() => { if (isLive.value) void view.app.access.checkStanding(); });
@@ -119,8 +120,10 @@ function Shell() {
     const { signal } = over;
     document.addEventListener('keydown', keys, { signal });
     for (const type of ['paste', 'dragover', 'drop'] as const) document.addEventListener(type, files, { signal });
+    // Also after Enter: files and their text take a while to reach the outbox.
+    window.addEventListener('beforeunload', (event) => { if (team.files.hasStaged()) event.preventDefault(); }, { signal });
     return () => { over.abort(); };
-  }, [view]);
+  }, [view, team]);
   return (
     <div class="shell" data-at={view.at.value} data-both={view.clusterShown.value && view.opened.value !== null}>
       <main class="panes">

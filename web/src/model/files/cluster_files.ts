@@ -47,6 +47,10 @@ export class ClusterFiles implements Files {
     return tray;
   }
 
+  hasStaged(): boolean {
+    return [...this.trays.values()].some(({ items }) => items.peek().length > 0);
+  }
+
   picture(source: PictureSource, show: (url: string | null) => void): () => void {
     // Browsers tell one raster format from another by its bytes.
     if (typeof source === 'bigint') return this.cache.use(String(source), async (stop) => new Blob([await this.readChunk(source, 0, false, stop)], { type: kJpeg }), show);

@@ -63,6 +63,7 @@ export interface Files {
   picture(source: PictureSource, show: (url: string | null) => void): () => void;
   isGone(file: ShownFile): boolean; // reads a signal
   sentBytes(messageKey: string): number; // reads a signal
+  hasStaged(): boolean; // some draft has files, which go with this tab
   address(id: bigint): Promise<Outcome<string>>; // at a node that has just answered
   shared(conversationId: bigint, page: string): Promise<Outcome<Listed<SharedFile>>>;
   uploads(page: string): Promise<Outcome<Listed<ShownFile>>>;
