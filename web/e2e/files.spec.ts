@@ -110,6 +110,58 @@ test('the outbox keeps a file without a network; what is cancelled or too large 
   expect(await Promise.all((await uploadsOf(ann)).map((file) => bytesOf(ann, cluster.origin(2), file)))).toEqual([kNotes.buffer]);
 });
 
+test('the page asks before it is left with files that are not in the outbox', async ({ open, person }) => {
+  const ann = await person('ann');
+  const chat = await open({ as: ann });
+  const asked: string[] = [];
+  chat.page.on('dialog', (dialog) => { asked.push(dialog.type()); void dialog.accept(); });
+  await chat.open(ann.name);
+  await chat.attach(kNotes);
+  await chat.send('kept');
+  await chat.expectCommitted('kept');
+  await chat.page.reload();
+  expect(asked).toEqual([]);
+  await chat.attach(kNotes);
+  await chat.page.reload();
+  expect(asked).toEqual(['beforeunload']);
+});
+
+test('a picture larger than the window can be seen at its own size', async ({ open, person }) => {
+  const ann = await person('ann');
+  const chat = await open({ as: ann, ...kCalm, viewport: { width: 600, height: 500 } });
+  const { page } = chat;
+  await chat.open(ann.name);
+  await chat.attach({ name: 'wide.png', mimeType: 'image/png', buffer: await chart(page) });
+  await chat.send('look');
+  await button(page, 'View wide.png').click();
+  const picture = page.getByAltText('wide.png');
+  await expect(picture).toHaveJSProperty('width', 600);
+  await picture.click({ position: { x: 590, y: 100 } });
+  await expect.poll(() => picture.boundingBox()).toMatchObject({ x: -300, width: 900 }); // where it was clicked
+  await expectAccessible(chat);
+  await button(page, 'Actual size').press('Enter');
+  await expect(picture).toHaveJSProperty('width', 600);
+});
+
+test('on a phone a narrow picture stands in the middle of its text, and the progress keeps to one line', async ({ open, person, consoles }) => {
+  const ann = await person('ann');
+  const chat = await open({ as: ann, ...kPhone, viewport: { width: 340, height: 700 } });
+  const { page } = chat;
+  const middleOf = (element: Locator): Promise<number[]> => element.evaluate((each) => {
+    const { x, y, width, height } = each.getBoundingClientRect();
+    return [x + width / 2, y + height / 2];
+  });
+  await chat.open(ann.name);
+  consoles.wasOffline = true;
+  await page.route('**/WriteFile', (route) => (route.request().postDataBuffer()!.includes('held') ? undefined : route.continue()));
+  const upright = withExif(await chart(page, 'image/jpeg'));
+  await chat.attach([{ name: 'upright.jpg', mimeType: 'image/jpeg', buffer: upright }, { ...kNotes, buffer: Buffer.alloc(1_230_000, 'held') }]);
+  await button(page, 'Send').click();
+  const progress = page.getByText(/KB of 1.2\d MB/);
+  expect.soft((await middleOf(progress))[1]).toBeCloseTo((await middleOf(button(page, 'Cancel upload')))[1]!, -1);
+  expect((await middleOf(chat.log().locator('img')))[0]).toBeCloseTo((await middleOf(chat.log().locator('.bubble')))[0]!, -1);
+});
+
 test('people and rooms have pictures, and a file can be deleted', async ({ open, person, cluster }) => {
   const [ann, ben] = [await cluster.admin(), await person('ben')];
   await ann.makeRoom('gallery', [ben]);

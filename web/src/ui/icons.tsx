@@ -49,6 +49,7 @@ export const ReactIcon = () => <Stroke size={18}><circle cx="10" cy="10" r="7.2"
 export const AttachIcon = () => <Stroke><path d="m16.5 9.5-6.3 6.3a4 4 0 0 1-5.7-5.7L11 3.6a2.7 2.7 0 0 1 3.8 3.8l-6.4 6.4a1.3 1.3 0 0 1-1.9-1.9L12.4 6" /></Stroke>;
 export const CameraIcon = () => <Stroke><path d="M2.5 6h3.5l1.5-2h5L14 6h3.5v10h-15Z" /><circle cx="10" cy="10.7" r="2.8" /></Stroke>;
 export const FileIcon = () => <Stroke><path d="M11 3H5v14h10V7l-4-4v4h4" /></Stroke>;
+export const ZoomIcon = () => <Stroke size={18}><circle cx="9" cy="9" r="5.5" /><path d="m13 13 4 4M6.5 9h5M9 6.5v5" /></Stroke>;
 export const DownloadIcon = () => <Stroke size={18}><path d="M10 3v10M6 9l4 4 4-4M4 16.5h12" /></Stroke>;
 export const MoreIcon = () => <Stroke size={18}><path stroke-width="2.6" d="M4.5 10h.1M10 10h.1M15.5 10h.1" /></Stroke>;
 

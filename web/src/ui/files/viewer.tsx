@@ -1,9 +1,9 @@
-// Pictures at the size of the window, one after the other: by arrow keys, buttons or a swipe.
+// Pictures at the size of the window, one after the other: by arrow keys, buttons or a swipe. A click enlarges one.
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import type { ShownFile } from '../../model/files/contract';
 import { showsInline } from '../../model/files/facts';
 import { Dialog } from '../dialog';
-import { BackIcon, CloseIcon } from '../icons';
+import { BackIcon, CloseIcon, ZoomIcon } from '../icons';
 import { useTeam } from '../team';
 import { FileCard } from './card';
 import { usePicture } from './picture';
@@ -11,13 +11,13 @@ import { usePicture } from './picture';
 const kSwipe_px = 50;
 
 // Its preview stands in until it is loaded, and where this browser cannot show it.
-function Large({ file }: { readonly file: ShownFile }) {
+function Large({ file, isZoomed }: { readonly file: ShownFile; readonly isZoomed: boolean }) {
   const preview = usePicture({ file, isPreview: true }, file.previewBytes > 0);
   const whole = usePicture({ file, isPreview: false }, true);
   const [broken, setBroken] = useState<readonly string[]>([]);
   const url = [whole, preview].find((each) => each && !broken.includes(each));
   if (!url) return <p>{whole === undefined ? 'Loading…' : "This picture can't be shown."}</p>;
-  const size = file.width > 0 && file.height > 0 ? { width: `min(${file.width}px, 100cqw, 100cqh * ${file.width / file.height})` } : undefined;
+  const size = file.width > 0 && file.height > 0 ? { width: isZoomed ? `${file.width}px` : `min(${file.width}px, 100cqw, 100cqh * ${file.width / file.height})` } : undefined;
   return <img src={url} alt={file.name} style={size} draggable={false} onError={() => { setBroken([...broken, url]); }} />;
 }
 
@@ -25,18 +25,29 @@ export function Viewer({ first, among, close }: { readonly first: ShownFile; rea
   const { files } = useTeam();
   const [pictures] = useState(() => among.filter((file) => file.id !== 0n && showsInline(file) && !files.isGone(file)));
   const [at, setAt] = useState(pictures.indexOf(first));
+  const [zoom, setZoom] = useState<readonly [number, number]>(); // the point that comes to the middle, from 0 to 1
+  const stage = useRef<HTMLDivElement>(null);
   const pressedAt = useRef(0);
   const file = pictures[at] ?? first;
   const go = (step: number): void => { setAt((now) => (pictures[now + step] ? now + step : now)); };
+  useLayoutEffect(() => { setZoom(undefined); }, [at]);
   useLayoutEffect(() => {
+    const box = stage.current;
+    if (zoom && box) {
+      box.scrollTo(zoom[0] * box.scrollWidth - box.clientWidth / 2, zoom[1] * box.scrollHeight - box.clientHeight / 2);
+      box.focus();                               // the arrow keys move the picture now
+      return undefined;
+    }
     const keys = ({ key, altKey }: KeyboardEvent): void => { if (!altKey) go({ ArrowLeft: -1, ArrowRight: 1 }[key] ?? 0); };
     document.addEventListener('keydown', keys);
     return () => { document.removeEventListener('keydown', keys); };
-  }, []);
-  const released = ({ clientX, pointerType, target, currentTarget, button }: PointerEvent): void => {
+  }, [zoom]);
+  const released = ({ clientX, offsetX, offsetY, pointerType, target, currentTarget, button }: PointerEvent): void => {
     const moved = pressedAt.current - clientX;
-    if (Math.abs(moved) > kSwipe_px) go(Math.sign(moved));
-    else if (pointerType === 'mouse' && button === 0 && target === currentTarget) close();
+    const isClick = pointerType === 'mouse' && button === 0;
+    if (Math.abs(moved) > kSwipe_px) go(zoom ? 0 : Math.sign(moved));
+    else if (isClick && target instanceof HTMLImageElement) setZoom(zoom ? undefined : [offsetX / target.width, offsetY / target.height]);
+    else if (isClick && target === currentTarget && !zoom) close();
   };
   // Not `disabled` at an end: it would lose the focus.
   const arrow = (label: string, step: number) => pictures.length > 1 && (
@@ -45,9 +56,14 @@ export function Viewer({ first, among, close }: { readonly first: ShownFile; rea
   const place = `${at + 1} of ${pictures.length}`;
   return (
     <Dialog title="Pictures" class="viewer" bare close={close}>
-      <FileCard file={file} note={place}><button type="button" class="icon-button" aria-label="Close" data-first-focus onClick={close}><CloseIcon /></button></FileCard>
+      <FileCard file={file} note={place}>
+        <button type="button" class="icon-button" aria-label="Actual size" data-tip="Actual size" aria-pressed={zoom !== undefined} onClick={() => { setZoom(zoom ? undefined : [0.5, 0]); }}><ZoomIcon /></button>
+        <button type="button" class="icon-button" aria-label="Close" data-first-focus onClick={close}><CloseIcon /></button>
+      </FileCard>
       <div class="vh" role="status">{file.name}, {place}</div>
-      <div class="viewer-stage" onPointerDown={({ clientX }) => { pressedAt.current = clientX; }} onPointerUp={released}><Large key={at} file={file} /></div>
+      <div ref={stage} class={zoom ? 'viewer-stage viewer-zoomed' : 'viewer-stage'} tabIndex={zoom ? 0 : -1} onPointerDown={({ clientX }) => { pressedAt.current = clientX; }} onPointerUp={released}>
+        <Large key={at} file={file} isZoomed={zoom !== undefined} />
+      </div>
       {arrow('Previous picture', -1)}
       {arrow('Next picture', 1)}
     </Dialog>
