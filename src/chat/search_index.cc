@@ -218,10 +218,17 @@ class SearchIndex::File {
         return;
       }
     }
-    if (!store.details.find(row.place.id).value_or(DetailRow()).is_retracted) {
-      sql_.change("INSERT INTO said (rowid, words, marks) VALUES (?, ?, ?)", row.place.id, words_of(row.body),
-                  marks);
+    const auto details = store.details.find(row.place.id);
+    if (details && details->is_retracted) {
+      return;
     }
+    std::string words = words_of(row.body);
+    if (details) {  // every message with files has some
+      for (const chat::File& file : store.files.used_by(holder(row.place.id))) {
+        words += ' ' + words_of(file.label.name);
+      }
+    }
+    sql_.change("INSERT INTO said (rowid, words, marks) VALUES (?, ?, ?)", row.place.id, words, marks);
   }
   bool erase(MessageId id) {
     step_bytes_ += sizeof(MessageRow);

@@ -305,8 +305,13 @@ ExitCode file_limits(Errand& errand, const AdminWords& typed) {
     request.set_cluster_bytes(*typed.cluster_bytes);
   }
   if (request.ByteSizeLong() > 0) {
+    const auto said = [](const char* what, const std::optional<std::uint64_t>& bytes) {
+      return bytes ? fmt::format("; {}: {}", what, base::size_words(*bytes)) : "";
+    };
     request.set_request_id(typed.request_id);
-    return errand.write<v1::SetFileLimitsResponse>(request, "saved");
+    return errand.write<v1::SetFileLimitsResponse>(request, "saved" + said("file", typed.file_bytes) +
+                                                                said("account", typed.account_bytes) +
+                                                                said("cluster", typed.cluster_bytes));
   }
   const auto now = errand.read<v1::GetFileLimitsResponse>(v1::GetFileLimitsRequest());
   if (!now) {

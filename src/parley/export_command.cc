@@ -67,6 +67,11 @@ class Export {
     }
     done = done ? of_file(json_.keep()) : done;
     done = done ? of_file(html_.keep()) : done;
+    if (done && lacks_files_) {
+      return std::unexpected(base::refused(base::Code::data_loss, "FILES_LACKING",
+                                           "the export is written, but lacks files of which no node has a "
+                                           "good copy: it says \"file lost\" there"));
+    }
     return done ? base::Result<std::uint64_t>(messages_) : std::unexpected(done.error());
   }
 
@@ -163,8 +168,7 @@ class Export {
                             base::percent_encoded(name), html_text(file.name()));
       } else if (saved.error().code == base::Code::data_loss) {
         html += " (file lost)";
-        progress_.above(
-            [&file] { print_trouble(fmt::format("no node has a good copy of file {}", file.id())); });
+        lacks_files_ = true;
       } else {
         return std::unexpected(saved.error());
       }
@@ -210,6 +214,7 @@ class Export {
   base::NewFile json_;
   base::NewFile html_;
   std::uint64_t messages_ = 0;
+  bool lacks_files_ = false;
 };
 
 ExitCode export_to(Session& session, const ExportWords& typed) {

@@ -82,6 +82,23 @@ base::Result<std::string> LocalFile::read(std::uint64_t offset_bytes, std::size_
   return bytes;
 }
 
+std::string LocalFile::picture_type() const {
+  struct Signature {
+    std::size_t at;
+    std::string_view bytes;
+    const char* type;
+  };
+  constexpr Signature kSignatures[] = {{0, "\x89PNG", "image/png"},
+                                       {0, "\xff\xd8\xff", "image/jpeg"},
+                                       {0, "GIF8", "image/gif"},
+                                       {8, "WEBPVP8", "image/webp"},
+                                       {4, "ftypavif", "image/avif"}};
+  const auto* const found = std::ranges::find_if(kSignatures, [this](const Signature& signature) {
+    return read(signature.at, signature.bytes.size()).value_or("") == signature.bytes;
+  });
+  return found == std::end(kSignatures) ? "" : found->type;
+}
+
 std::string harmless_name(std::string name) {
   std::ranges::replace(name, '/', '_');
   if (name.starts_with('.') || name.starts_with('-')) {

@@ -14,6 +14,8 @@ struct LocalFile {
   // "-": standard input.
   [[nodiscard]] static base::Result<LocalFile> open(const std::string& path, std::uint64_t max_bytes);
   [[nodiscard]] base::Result<std::string> read(std::uint64_t offset_bytes, std::size_t wanted_bytes) const;
+  // By its first bytes. Empty: no picture that browsers draw.
+  [[nodiscard]] std::string picture_type() const;
 
   std::string path;
   base::Descriptor descriptor;

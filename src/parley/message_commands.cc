@@ -2,6 +2,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <filesystem>
 #include <iterator>
 #include <memory>
 #include <optional>
@@ -81,6 +82,14 @@ std::string mistake_of_files(const SendOptions& options) {
   }
   if (options.file_name && options.files.size() != 1) {
     return "--name needs exactly one --file";
+  }
+  // As the shell writes --file *.pdf.
+  const auto is_other_file = [&options](const std::string& word) {
+    std::error_code ignored;
+    return std::filesystem::is_regular_file(word, ignored) && std::ranges::count(options.files, word) == 0;
+  };
+  if (!options.files.empty() && !options.words.empty() && std::ranges::all_of(options.words, is_other_file)) {
+    return "the text is only names of files; write --file before each";
   }
   const bool is_text_piped = options.words.size() == 1 && options.words.front() == "-";
   return std::ranges::count(options.files, "-") > (is_text_piped ? 0 : 1)

@@ -20,12 +20,14 @@ std::string sibling_id(const std::string& request_id, std::size_t place) {
   return base::to_string(id);
 }
 
-base::Result<void> upload_one(Session& session, const LocalFile& local, const std::string& name,
+base::Result<void> upload_one(Session& session, const LocalFile& local, const UploadWords& typed,
                               Uploaded& so_far) {
   Progress progress("uploading");
   const client::CallOptions call = session.call(progress);
   v1::CreateFileRequest request;
-  request.set_name(name);
+  request.set_name(typed.name.value_or(valid_utf8(local.path)));
+  const std::string type = local.picture_type();
+  request.set_media_type(type.empty() && typed.is_portrait ? "application/octet-stream" : type);
   request.set_size_bytes(local.size_bytes);
   request.set_request_id(so_far.request_id.empty() ? "" : sibling_id(so_far.request_id, so_far.ids.size()));
   v1::CreateFileResponse created;
@@ -40,7 +42,7 @@ base::Result<void> upload_one(Session& session, const LocalFile& local, const st
   so_far.request_id = sibling_id(request.request_id(), so_far.ids.size());
   v1::File file;
   file.set_id(so_far.ids.emplace_back(created.file_id()));
-  file.set_name(name);
+  file.set_name(request.name());
   file.set_size_bytes(local.size_bytes);
   client::Client carrier(client::patient(session.client_options()));
   const auto done = client::upload(carrier, file, {.stop = call.stop},
@@ -63,7 +65,7 @@ std::expected<std::vector<LocalFile>, ExitCode> open_all(Errand& errand, const U
   const std::uint64_t limit_bytes = typed.request_id.empty() ? limits->file_bytes() : base::kMaxFileBytes;
   std::vector<LocalFile> files;
   for (const std::string& path : typed.paths) {
-    auto file = LocalFile::open(path, std::min(typed.max_bytes, limit_bytes));
+    auto file = LocalFile::open(path, typed.is_portrait ? base::kChunkBytes : limit_bytes);
     if (!file) {
       return std::unexpected(errand.session().fail(file.error()));
     }
@@ -87,8 +89,7 @@ ExitCode with_uploads(Errand& errand, const UploadWords& typed,
   Uploaded uploaded{.request_id = typed.request_id};
   ExitCode code = files ? ExitCode::done : files.error();
   for (std::size_t at = 0; code == ExitCode::done && at < files->size(); ++at) {
-    const LocalFile& file = files->at(at);
-    const auto done = upload_one(session, file, typed.name.value_or(valid_utf8(file.path)), uploaded);
+    const auto done = upload_one(session, files->at(at), typed, uploaded);
     code = !done ? session.fail(done.error()) : session.interrupted_by() != 0 ? ExitCode::unavailable : code;
   }
   if (code == ExitCode::unavailable && !typed.request_id.empty()) {  // it says nothing of the attempt before
@@ -121,8 +122,7 @@ ExitCode set_picture(Errand& errand, std::uint64_t room_id, const std::string& p
     return errand.write<v1::SetPictureResponse>(
         request, path.empty() ? "the picture is removed" : "the picture is set");
   };
-  return path.empty() ? write({{}, request_id})
-                      : with_uploads(errand, {{path}, {}, request_id, base::kChunkBytes}, write);
+  return path.empty() ? write({{}, request_id}) : with_uploads(errand, {{path}, {}, request_id, true}, write);
 }
 
 }  // namespace parley::cli

@@ -13,7 +13,7 @@ struct UploadWords {
   std::vector<std::string> paths;
   std::optional<std::string> name;  // instead of the only one's own
   std::string request_id;           // as typed
-  std::uint64_t max_bytes = base::kMaxFileBytes;
+  bool is_portrait = false;         // of a person or a room
 };
 // The files' request ids follow from the write's: asked again by that, it names the same files.
 struct Uploaded {

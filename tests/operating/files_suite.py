@@ -77,15 +77,16 @@ class Files(Team):
         self.assertEqual(self.shell(once), self.shell(once))
         self.assertEqual(len(self.by("bob", "files", "#general").splitlines()), 2)
         self.shell(f"bob get {self.newest()} -o - | cmp - <(seq 200000)")
-        self.shell("echo face >a.png && ann me --picture a.png && ann room picture general a.png && cp a.png a.svg")
-        self.assertEqual(self.by("bob", "get", self.rows("bob", "rooms")[0]["pictureId"], "-o", "-"), "face\n")
+        self.shell("echo GIF89a >face && ann me --picture face && ann room picture general - <face && echo '<svg/>' >a.png")
+        self.assertEqual(self.by("bob", "get", self.rows("bob", "rooms")[0]["pictureId"], "-o", "-"), "GIF89a\n")
         before = self.by("ann", "files", "--mine")
-        self.parley("admin", "limits", "--data", "n1", "--file", " 1.5 mb", "--account", "2MiB")
+        self.assertIn("file: 1.5 MB", self.parley("admin", "limits", "--data", "n1", "--file", " 1.5 mb", "--account", "2MiB"))
         self.assertIn("file     1.5 MB\naccount  2.1 MB", self.parley("admin", "limits", "--data", "n1"))
         for line, code, words in (
                 ("ann send bob --file nothing", 2, "No such file"), ("ann send bob --file .", 2, "folder"), ("ann send bob", 2, "TEXT is required"),
                 ("ann send cy --file a.png", 1, "cy: "), ("ann send bob --file - -", 2, "only once"), ("yes | ann send bob --file -", 1, "1.5 MB"),
-                ("seq 200000 | ann send bob --file a.png --file -", 1, "Your space"), ("ann me --picture a.svg", 1, "PNG"),
+                ("seq 200000 | ann send bob --file a.png --file -", 1, "Your space"), ("ann me --picture a.png", 1, "PNG"),
+                ("ann send bob --file a.png face", 2, "before each"), ("bob search stdin", 0, "both"),
                 ("bob admin limits --file 1", 1, "admin"), ("ann admin limits --file 2GB", 1, "1 GiB"), ("ann admin limits --file -1", 2, "no size"),
                 (f"bob delete-file {file}", 1, "no such file"), ("ann send bob try --file a.png 2>&1", 0, "no file was sent")):
             self.assertIn(words, self.shell(line, code), line)
@@ -105,7 +106,7 @@ class Files(Team):
         self.send(b"lost" * 99)
         flip(self.blobs(1)[hashes_of(b"lost" * 99).pop()])
         file = self.send(content := random.randbytes(CHUNK + 1), '."<ä>#.bin')
-        self.by("bob", "export", "out", "--files")
+        self.assertIn("lacks files", self.by("bob", "export", "out", "--files", code=1))
         self.assertTrue((self.folder / f'out/files/{file}/_"<ä>#.bin').read_bytes() == content)
         self.assertRegex((self.folder / "out/messages.html").read_text(),
                          f'file deleted.*\n.*file lost.*\n.*href="files/{file}/_%22%3C%C3%A4%3E%23.bin" dir="auto">."&lt;ä&gt;#.bin</a>')

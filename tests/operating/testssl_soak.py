@@ -1,7 +1,6 @@
 #!/usr/bin/env python3
 """What testssl.sh says of the page's port: with a certificate as public authorities make them, and with the cluster's."""
 import json
-import os
 import ssl
 import subprocess
 import unittest
@@ -18,8 +17,9 @@ class Scan(Ground):
         cluster.start()
         subprocess.run(["testssl", "--quiet", "--warnings", "batch", "--nodns", "none", "--ip", "127.0.0.1", "--add-ca", f"{authority}/authority.crt",
                         "--jsonfile", "found.json", f"localhost:{cluster.http[1]}"],
-                       cwd=self.folder, env=os.environ | {"TERM": "dumb"}, stdout=subprocess.DEVNULL, timeout=1_800)
-        found = json.loads((self.folder / "found.json").read_text())
+                       cwd=self.folder, capture_output=True, timeout=1_800)
+        # That one is about its own OpenSSL.
+        found = [each for each in json.loads((self.folder / "found.json").read_text()) if each["id"] != "engine_problem"]
         self.assertIn(("TLS1_3", "OK"), [(each["id"], each["severity"]) for each in found])
         print(f"\n{len(found)} checks")
         for each in found:
