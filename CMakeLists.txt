@@ -56,4 +56,6 @@ find_package(benchmark REQUIRED)
 parley_add_folders(bench/CMakeLists.txt)
 # Tests are built more often than they run, and wait more than they compute: optimizing them was a third of the build.
 add_compile_options(-O0)
+# Every assertion holds its file's name: without the checkout's path in it, all clones share the compiler's cache.
+add_compile_options(-fmacro-prefix-map=${PROJECT_SOURCE_DIR}/=)
 parley_add_folders(tests/*/CMakeLists.txt)
