@@ -14,7 +14,7 @@ import { until } from './support/wait';
 test.use({ clusterOptions: { nodes: 5, proxied: false } });
 
 const folder = fileURLToPath(new URL('../../docs/images/', import.meta.url));
-const kMost_bytes = 200_000;
+const kMost_bytes = 220_000;
 const kSize = { width: 1280, height: 860 };
 
 async function picture(page: Page, name: string): Promise<void> {
