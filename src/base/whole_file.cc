@@ -99,7 +99,7 @@ std::expected<void, std::string> NewFile::keep_as(unsigned rename_flags) {
     return ::renameat2(AT_FDCWD, draft_.c_str(), AT_FDCWD, path_.c_str(), flags) == 0;
   };
   // NFS knows no flags.
-  if (::fsync(file_.number()) != 0 || !(renamed(rename_flags) || (errno == EINVAL && renamed(0)))) {
+  if (::fsync(file_.number()) != 0 || (!renamed(rename_flags) && (errno != EINVAL || !renamed(0)))) {
     return file_trouble("write", path_);
   }
   file_ = Descriptor(-1);
