@@ -33,12 +33,15 @@ CostPage* map_page() {
 }
 
 // The index of searches works only where sends come slowly: a busy machine would add it to their cost.
-[[gnu::tls_model("initial-exec")]] thread_local bool is_left_out = false;
+bool& is_left_out() {
+  [[gnu::tls_model("initial-exec")]] thread_local bool of_this_thread = false;
+  return of_this_thread;
+}
 
 CostPage& page() {
   static CostPage* const mapped = map_page();
   static CostPage aside{};
-  return is_left_out ? aside : *mapped;
+  return is_left_out() ? aside : *mapped;
 }
 
 // A node writes whole frames, as long as the other end takes them (docs/architecture.md).
@@ -80,7 +83,7 @@ void* malloc(std::size_t size) {
 
 int pthread_setname_np(pthread_t thread, const char* name) noexcept {
   static auto* const real = next<int(pthread_t, const char*)>("pthread_setname_np");
-  is_left_out = std::string_view(name) == "search";
+  is_left_out() = std::string_view(name) == "search";
   return real(thread, name);
 }
 
