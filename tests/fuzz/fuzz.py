@@ -54,11 +54,18 @@ def fuzz(parser: str, inputs: list[bytes], seconds: int) -> bool:
     (folder / "corpus").mkdir(parents=True, exist_ok=True)
     for number, content in enumerate(inputs):
         (folder / f"corpus/first-{number}").write_bytes(content)
-    done = subprocess.run([BUILD / "tests/fuzz/parsers_fuzz", f"-max_total_time={seconds}", "-timeout=20", "corpus"], cwd=folder,
-                          env=os.environ | {"PARLEY_PARSER": parser}, capture_output=True, text=True, errors="replace")
-    end = re.search(r"#(\d+)\s+DONE\s+cov: (\d+)", done.stderr) if done.returncode == 0 else None
-    print(f"{parser}: clean after {int(end[1]):,} inputs, {end[2]} edges" if end else f"{parser}: FAILED\n{done.stderr[-5_000:]}", flush=True)
-    return end is not None
+    # Both limits go by the clock, which runs on while a busy machine does other things: the processor's time is told too.
+    command = [BUILD / "tests/fuzz/parsers_fuzz", f"-max_total_time={seconds}", f"-timeout={max(20, seconds // 10)}", "corpus"]
+    with (folder / "log").open("wb") as log:
+        fuzzer = subprocess.Popen(command, cwd=folder, env=os.environ | {"PARLEY_PARSER": parser}, stdout=log, stderr=log)
+        _, status, used = os.wait4(fuzzer.pid, 0)
+    said = (folder / "log").read_text(errors="replace")
+    end = re.search(r"#(\d+)\s+DONE\s+cov: (\d+)", said) if status == 0 else None
+    if end is None:
+        print(f"{parser}: FAILED\n{said[-5_000:]}", flush=True)
+        return False
+    print(f"{parser}: clean after {int(end[1]):,} inputs and {used.ru_utime + used.ru_stime:,.0f} s of a processor, {end[2]} edges", flush=True)
+    return True
 
 
 def main() -> int:

@@ -93,7 +93,8 @@ test('without a majority an action is refused at once in plain words, and nothin
   await settings.getByRole('button', { name: 'Delete account…' }).click();
   await settings.getByLabel('Password', { exact: true }).fill(kPassword);
   await settings.getByRole('button', { name: 'Delete account for good' }).click();
-  await expect(settings.getByRole('alert')).toHaveText("This can't be done right now. Try again in a moment.", kSoon);
+  // The list of sessions above it is refused too, sooner or later.
+  await expect(settings.locator('form', { hasText: 'Delete account for good' }).getByRole('alert')).toHaveText("This can't be done right now. Try again in a moment.", kSoon);
   await cluster.heal();
   await stranger.logIn(ben.name);
   await stranger.expectLive();
