@@ -24,7 +24,7 @@ def over_http2(content_type: bytes, body: bytes) -> bytes:
 
 
 def first_inputs() -> dict[str, list[bytes]]:
-    backup = (ROOT / "tests/released/format-1.backup").read_bytes()
+    backups = [path.read_bytes() for path in sorted(ROOT.glob("tests/released/*.backup"))]
     with tarfile.open(ROOT / "tests/released/c8a657c.tar.xz") as released:
         segment = released.extractfile("1/n1/log/00000000000000000001.log")
         assert segment
@@ -41,8 +41,8 @@ def first_inputs() -> dict[str, list[bytes]]:
         "peer_wire": [b"PARLEY NODE 1\r\n\0\0\0\0\2\2\0\0\0\0\n\0\2\0\0\0\1no"],
         "log": [log],
         "command": [log[at:at + 2 + log[at + 1]] for at in range(len(log) - 1) if log[at] & 7 == 2],
-        "snapshot": [subprocess.run(["zstd", "-d"], input=backup, capture_output=True, check=True).stdout],
-        "backup": [path.read_bytes() for path in sorted(ROOT.glob("tests/released/*.backup"))],
+        "snapshot": [subprocess.run(["zstd", "-d"], input=backup, capture_output=True, check=True).stdout for backup in backups],
+        "backup": backups,
         "config": [b"insecure = true\n" + line for line in re.findall(rb"^#(\w.*)", (ROOT / "packaging/parleyd.toml").read_bytes(), re.MULTILINE)],
         "page_token": [b"A" * 32],
         "text": ['@ann `a` from: b in:"Küche 会" before:2026-12-24 wor*'.encode(), "👍".encode()],
@@ -55,7 +55,8 @@ def fuzz(parser: str, inputs: list[bytes], seconds: int) -> bool:
     for number, content in enumerate(inputs):
         (folder / f"corpus/first-{number}").write_bytes(content)
     # Both limits go by the clock, which runs on while a busy machine does other things: the processor's time is told too.
-    command = [BUILD / "tests/fuzz/parsers_fuzz", f"-max_total_time={seconds}", f"-timeout={max(20, seconds // 10)}", "corpus"]
+    command = [BUILD / "tests/fuzz/parsers_fuzz", f"-max_total_time={seconds}", f"-timeout={max(20, seconds // 10)}",
+               "-len_control=100", "corpus"]  # short inputs first, which a mutator of one's own turns off
     with (folder / "log").open("wb") as log:
         fuzzer = subprocess.Popen(command, cwd=folder, env=os.environ | {"PARLEY_PARSER": parser}, stdout=log, stderr=log)
         _, status, used = os.wait4(fuzzer.pid, 0)

@@ -8,6 +8,7 @@
 #include <cstdlib>
 #include <fstream>
 #include <map>
+#include <random>
 #include <tuple>
 
 #include "backup/format.h"
@@ -193,7 +194,11 @@ void command(std::string_view bytes) {
   }
 }
 
-void snapshot(std::string_view bytes) { std::ignore = chat::inspect_state({.path = as_file(bytes)}); }
+void snapshot(std::string_view bytes) {
+  if (const chat::StateOptions state{.path = as_file(bytes)}; chat::inspect_state(state)) {
+    std::ignore = chat::visit_blobs(state, [](const base::NamedBlob&) { return true; });
+  }
+}
 
 void backup_file(std::string_view bytes) {
   backup::Unpacker unpacker(
@@ -260,9 +265,28 @@ auto chosen_parser() {
 }  // namespace
 }  // namespace parley
 
-// NOLINTNEXTLINE(readability-identifier-naming): libFuzzer's name
+// NOLINTBEGIN(readability-identifier-naming): libFuzzer's names
 extern "C" int LLVMFuzzerTestOneInput(const char* bytes, std::size_t size_bytes) {
   static const auto parser = parley::chosen_parser();
   parser({bytes, size_bytes});
   return 0;
 }
+
+extern "C" std::size_t LLVMFuzzerMutate(char* bytes, std::size_t size_bytes, std::size_t max_bytes);
+
+// A database whose pages have moved is refused at first sight: most changes to one keep all else in place.
+extern "C" std::size_t LLVMFuzzerCustomMutator(char* bytes, std::size_t size_bytes, std::size_t max_bytes,
+                                               unsigned seed) {
+  std::minstd_rand random(seed);
+  if (!std::string_view(bytes, size_bytes).starts_with("SQLite format 3") || random() % 8 == 0) {
+    return LLVMFuzzerMutate(bytes, size_bytes, max_bytes);
+  }
+  std::size_t at = 0;
+  do {  // not in the unused middle of a page
+    at = random() % size_bytes;
+  } while (bytes[at] == '\0');
+  const std::size_t stretch_bytes = std::min<std::size_t>(8, size_bytes - at);
+  LLVMFuzzerMutate(bytes + at, stretch_bytes, stretch_bytes);
+  return size_bytes;
+}
+// NOLINTEND(readability-identifier-naming)

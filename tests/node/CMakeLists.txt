@@ -12,6 +12,7 @@ parley_test(node_snapshot_test SOURCES snapshot_test.cc DEPENDS node_test_cluste
 parley_test(node_state_comparison_test SOURCES state_comparison_test.cc DEPENDS node_test_cluster SQLiteCpp)
 parley_test(node_membership_test SOURCES membership_test.cc DEPENDS node_test_cluster)
 parley_test(node_cluster_test SOURCES cluster_test.cc DEPENDS node_test_cluster)
+parley_test(node_files_test SOURCES files_test.cc DEPENDS node_test_cluster)
 parley_test(node_full_disk_test SOURCES full_disk_test.cc DEPENDS node_test_cluster)
 parley_test(node_broken_state_test SOURCES broken_state_test.cc DEPENDS node_test_cluster)
 parley_test(node_full_queues_test SOURCES full_queues_test.cc DEPENDS node_test_cluster)
