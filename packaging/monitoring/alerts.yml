@@ -52,6 +52,11 @@ groups:
         for: 1h
         labels: {severity: warning}
         annotations: {summary: "{{ $labels.instance }} needs a new certificate within 14 days."}
+      - alert: ParleyCertificateRefused
+        expr: parley_certificate_refused == 1
+        for: 10m
+        labels: {severity: warning}
+        annotations: {summary: "{{ $labels.instance }} cannot use its new certificate, and may not start again. Its log says why."}
       - alert: ParleyTwoClusters
         expr: count(count by (id) (parley_cluster_info{id!=""})) > 1
         for: 1m

@@ -367,7 +367,8 @@ HttpCounts Doorway::counts() const {
           .answers = home.answers_by_status,
           .is_tls_only = state_->encryption.is_demanded(),
           .certificate_expires_unix_s =
-              keyring ? std::optional(keyring->for_clients().own().expires_unix_s) : std::nullopt};
+              keyring ? std::optional(keyring->for_clients().own().expires_unix_s) : std::nullopt,
+          .is_certificate_refused = keyring && keyring->are_files_refused()};
 }
 
 void Doorway::drain(std::function<void()> all_gone) {

@@ -150,6 +150,9 @@ void add_load(Snapshot& out, const service::ServiceLoad& load, const HttpCounts&
     out.gauge("parley_certificate_expiry_timestamp_seconds",
               "When the certificate that clients are shown expires.",
               static_cast<double>(*http.certificate_expires_unix_s));
+    out.gauge("parley_certificate_refused",
+              "1: the files of --certificate are of no use; the one before is shown.",
+              http.is_certificate_refused ? 1 : 0);
   }
   for (const auto& [status, count] : http.answers) {
     out.counter("parley_http_answers_total", "Answers over HTTP, by status.", static_cast<double>(count),

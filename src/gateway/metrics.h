@@ -28,6 +28,7 @@ struct HttpCounts {
   std::map<unsigned, std::uint64_t> answers;  // by status
   bool is_tls_only = false;
   std::optional<std::int64_t> certificate_expires_unix_s;
+  bool is_certificate_refused = false;
 };
 
 class Metrics {

@@ -91,6 +91,11 @@ Complaint of_clock(const NodeReport& node) {
 Complaint of_certificate(const NodeReport& node) {
   constexpr const char* kRenew = "put a new one into the files of --certificate; no restart is needed";
   const double left_s = node.certificate_left_s.value_or(kRenewWithin_s);
+  if (node.is_certificate_refused) {
+    return complain(Health::wrong,
+                    "cannot use what the files of --certificate hold now, and may not start again",
+                    "its log says why; correct them before any restart");
+  }
   if (left_s < 0) {
     return complain(Health::wrong, "shows one that has expired", kRenew);
   }
@@ -175,6 +180,14 @@ std::vector<Finding> diagnose(const std::vector<NodeSeen>& nodes, bool is_writab
   }
   findings.push_back(of_versions(nodes));
   return findings;
+}
+
+Finding diagnose_admins(bool has_admin) {
+  if (has_admin) {
+    return {"admins", Health::ok, "there is one at least", {}};
+  }
+  return {"admins", Health::warning, "no account is an admin",
+          "parley admin make-admin NAME, with the --data of this command"};
 }
 
 }  // namespace parley::cli

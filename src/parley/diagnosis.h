@@ -21,6 +21,7 @@ struct NodeReport {
   std::optional<double> sync_s;              // the mean
   std::optional<double> clock_ahead_s;       // of this machine's, at the least
   std::optional<double> certificate_left_s;  // nothing: it has none
+  bool is_certificate_refused = false;       // the one in its files
   std::string unproven_name;                 // of its page, which its certificate lacks
   bool takes_clear = false;                  // from other machines
 };
@@ -36,7 +37,7 @@ struct NodeSeen {
 enum class Health : std::uint8_t { ok, warning, wrong };
 
 struct Finding {
-  std::string subject;  // majority, ports, nodes, disk, files, clock, certificates, versions
+  std::string subject;  // majority, ports, nodes, disk, files, clock, certificates, versions, admins
   Health health = Health::ok;
   std::string what;
   std::string cure;
@@ -44,5 +45,7 @@ struct Finding {
 
 // At least one for each subject that could be looked at. `is_writable`: as the node on this machine says.
 [[nodiscard]] std::vector<Finding> diagnose(const std::vector<NodeSeen>& nodes, bool is_writable);
+// Of a chat that has accounts.
+[[nodiscard]] Finding diagnose_admins(bool has_admin);
 
 }  // namespace parley::cli

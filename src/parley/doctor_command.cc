@@ -8,6 +8,7 @@
 #include <future>
 #include <memory>
 
+#include "base/limits.h"
 #include "base/web_address.h"
 #include "client/look.h"
 #include "load/node_cpu.h"
@@ -53,6 +54,7 @@ std::optional<NodeReport> report_of(const base::Address& address, const std::str
                     .is_disk_full = metric("parley_disk_full") == 1,
                     .free_bytes = metric("parley_disk_free_bytes"),
                     .lacking_chunks = metric("parley_lacking_chunks").value_or(0),
+                    .is_certificate_refused = metric("parley_certificate_refused") == 1,
                     .takes_clear = metric("parley_tls_only") != 1};
   const std::string its_cluster = label_in(metrics, "parley_cluster_info{id=\"");
   report.is_foreign = !its_cluster.empty() && !cluster_id.empty() && its_cluster != cluster_id;
@@ -77,7 +79,9 @@ NodeSeen examine(const v1::Node& node, const std::string& cluster_id, tls::Line:
     return at.port != 0 && tls::Line::connect(at, deadline, std::chrono::seconds(1)).has_value();
   };
   auto peers_answer = std::async(std::launch::async, answers, peers);
-  auto page_answers = std::async(std::launch::async, answers, page);
+  // A container's published port, or one behind a proxy: that localhost is not this one.
+  const bool is_page_elsewhere = page.is_loopback() && !peers.is_loopback();
+  auto page_answers = std::async(std::launch::async, [&] { return is_page_elsewhere || answers(page); });
   NodeSeen seen{.id = node.id(),
                 .is_voter = node.suffrage() == v1::SUFFRAGE_VOTER,
                 .is_heard = node.healthy(),
@@ -100,6 +104,24 @@ NodeSeen examine(const v1::Node& node, const std::string& cluster_id, tls::Line:
     }
   }
   return seen;
+}
+
+// The last admin may have left. Nothing: there are no accounts, or the node cannot tell.
+std::optional<bool> has_admin(client::Admin& node, std::chrono::milliseconds timeout) {
+  std::optional<bool> found;
+  v1::ListPeopleRequest request;
+  request.set_page_size(base::kMaxPageSize);
+  do {
+    const auto page = node.read<v1::ListPeopleResponse>(request, {.timeout = timeout, .stop = {}});
+    if (!page) {
+      return std::nullopt;
+    }
+    for (const v1::Person& person : page->people()) {
+      found = found == true || person.standing() == v1::STANDING_ADMIN;
+    }
+    request.set_page_token(page->next_page_token());
+  } while (found != true && !request.page_token().empty());
+  return found;
 }
 
 void print_finding(const Finding& finding, bool as_json) {
@@ -134,8 +156,12 @@ ExitCode doctor(Session& session, const std::string& data) {
   for (auto& look : looks) {
     nodes.push_back(look.get());
   }
+  std::vector<Finding> findings = diagnose(nodes, status->writable());
+  if (const auto found = status->writable() ? has_admin(*admin, session.timeout() / 2) : std::nullopt) {
+    findings.push_back(diagnose_admins(*found));
+  }
   ExitCode code = ExitCode::done;
-  for (const Finding& finding : diagnose(nodes, status->writable())) {
+  for (const Finding& finding : findings) {
     print_finding(finding, session.json());
     code = finding.health == Health::wrong ? ExitCode::refused : code;
   }
@@ -146,10 +172,10 @@ ExitCode doctor(Session& session, const std::string& data) {
 
 void add_doctor_command(Command& cluster) {
   const auto data = std::make_shared<std::string>();
-  Command& command = add_command(
-      cluster, "doctor",
-      "Looks at majority, ports, disks, files, clocks, certificates and versions, and says what to do",
-      "parley cluster doctor --data /var/lib/parley");
+  Command& command = add_command(cluster, "doctor",
+                                 "Looks at majority, ports, disks, files, clocks, certificates, versions and "
+                                 "admins, and says what to do",
+                                 "parley cluster doctor --data /var/lib/parley");
   command.options = {data_option(*data)};
   command.run = [data](Session& session) { return doctor(session, *data); };
 }

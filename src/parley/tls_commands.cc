@@ -27,14 +27,15 @@ ExitCode fail_tls(const Session& session, const std::string& why,
   return session.fail(base::refused(code, "AUTHORITY", why));
 }
 
-ExitCode tell_authority(const Session& session, const std::string& folder, const tls::Authority& authority) {
+ExitCode tell_authority(const Session& session, const std::string& folder, const tls::Authority& authority,
+                        const std::string& also = {}) {
   const std::string file = tls::certificate_file(folder);
   const std::string fingerprint = base::to_hex(authority.fingerprint());
   if (session.json()) {
     print_line(fmt::format(R"({{"certificate":{},"sha256":"{}"}})", json_string(file), fingerprint));
   } else {
     print_line(terminal_line(
-        fmt::format("the cluster's authority is in {0}; start the node with --tls {0}", folder)));
+        fmt::format("the cluster's authority is in {0}; start the node with --tls {0}{1}", folder, also)));
     print_line(terminal_line(fmt::format("for browsers and clients: {}, SHA-256 {}", file, fingerprint)));
   }
   return ExitCode::done;
@@ -78,7 +79,10 @@ ExitCode join_tls(const Session& session, const TlsWords& words) {
     }
     return std::unexpected(base::to_string(words.peer) + ": " + fetched.error().why);
   });
-  return stored ? tell_authority(session, words.folder, *stored) : fail_tls(session, stored.error(), failure);
+  // Without it a new node founds a chat of its own.
+  const std::string also = ", and a new one also with --join " + base::to_string(words.peer);
+  return stored ? tell_authority(session, words.folder, *stored, also)
+                : fail_tls(session, stored.error(), failure);
 }
 
 template <class T>

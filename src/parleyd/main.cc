@@ -193,6 +193,11 @@ std::vector<std::string> warnings_about(const Options& options) {
   if (const auto wrong_port = wrong_port_in_cluster(options)) {
     warnings.push_back("--cluster: " + *wrong_port);
   }
+  if (!options.takes_clear() && options.advertise_http.scheme == base::WebScheme::http) {
+    warnings.emplace_back(
+        "--advertise-http: links will begin with http://, and this node takes only https://; correct it, "
+        "unless a proxy is in front");
+  }
   return warnings;
 }
 

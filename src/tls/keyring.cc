@@ -70,6 +70,12 @@ Result<bool> Keyring::refresh(std::int64_t now_unix_s) {
   if (options_.chain_file.empty()) {
     return false;
   }
+  auto is_new = take_files(now_unix_s);
+  are_files_refused_ = !is_new.has_value();
+  return is_new;
+}
+
+Result<bool> Keyring::take_files(std::int64_t now_unix_s) {
   const auto credential = load_credential(options_.chain_file, options_.key_file);
   if (!credential) {
     return std::unexpected(credential.error());

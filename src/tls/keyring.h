@@ -3,6 +3,7 @@
 // thread that may wait for the disk; the rest: any thread.
 #pragma once
 
+#include <atomic>
 #include <cstdint>
 #include <memory>
 #include <mutex>
@@ -40,17 +41,21 @@ class Keyring {
   // True: the organisation's files hold another certificate, which is shown from now on. After an error the
   // one before is still shown.
   [[nodiscard]] Result<bool> refresh(std::int64_t now_unix_s);
+  // At the last refresh(). A start with these files may fail.
+  [[nodiscard]] bool are_files_refused() const { return are_files_refused_; }
 
   // What a new machine is told for the secret of its code.
   [[nodiscard]] Result<std::string> redeem(std::string_view secret, std::int64_t now_unix_s) const;
 
  private:
   [[nodiscard]] Result<void> renew(std::int64_t now_unix_s);
+  [[nodiscard]] Result<bool> take_files(std::int64_t now_unix_s);
 
   const KeyringOptions options_;
   const Authority authority_;
   std::optional<std::int64_t> renewed_unix_s_;
   std::optional<Credential> from_files_;
+  std::atomic<bool> are_files_refused_{false};
   mutable std::mutex mutex_;
   std::optional<Context> for_peers_;  // both guarded by mutex_, and there once it is open
   std::optional<Context> for_clients_;

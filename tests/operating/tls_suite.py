@@ -136,7 +136,7 @@ class Tls(Ground):
         self.assertIn("was not told the code", join("second", foreign.peer[1], 1))
         self.assertIn("clients are served there", join("second", cluster.client[1], 1))
         self.assertIn("is there already", join("foreign/tls", cluster.peer[1], 1))
-        join("second", cluster.peer[1], 0)
+        self.assertIn(f"--join 127.0.0.1:{cluster.peer[1]}", join("second", cluster.peer[1], 0))
         self.assertEqual((self.folder / "second/authority.key").stat().st_mode & 0o777, 0o600)
         self.assertIn("good once", join("third", cluster.peer[1], 1))
         secret = self.parley("cluster", "code", "tls")
