@@ -1,4 +1,4 @@
-# Five nodes on one machine, to try Parley: docker compose -f packaging/compose.yaml up
+# Five nodes on one machine, to try Parley: docker compose -f packaging/compose.yaml up (or podman-compose)
 # Their pages are http://localhost:8080 to 8084. They speak in clear, on a network of their own.
 name: parley
 

@@ -7,6 +7,7 @@ import socket
 import unittest
 from unittest import mock
 
+import yaml
 from ground import BUILD, PATIENCE_S, ROOT, Ground, register
 
 # Stand in for zsh's completion system, which needs a terminal.
@@ -49,6 +50,19 @@ class Package(Ground):
         defaults = [re.sub(r"^#(?=\w)", "", part, flags=re.MULTILINE) for part in shipped.split("\n\n") if "Default:" not in part]
         self.assertEqual(check("\n".join(defaults)), check(shipped))
         self.assertIn("parley cluster init-tls", check(shipped + 'tls = "none"', 1))
+
+    def test_an_address_in_clear_is_warned_of_where_all_is_tls(self) -> None:
+        self.parley("cluster", "init-tls", "tls")
+        for scheme in ("http", "https"):
+            said = self.command("bash", "-c", '"$0" "$@" 2>&1', BUILD / "parleyd", "check-config", "--tls", "tls", "--advertise-http", f"{scheme}://localhost")
+            self.assertEqual("links will begin with http://" in said, scheme == "http", said)
+
+    def test_the_compose_file_gives_each_node_good_settings(self) -> None:
+        services = yaml.safe_load((ROOT / "packaging/compose.yaml").read_text())["services"]
+        self.assertEqual(len(services), 5)
+        for number, service in enumerate(services.values(), 1):
+            said = self.command(BUILD / "parleyd", "check-config", *service["entrypoint"][1:], *service["command"].split())
+            self.assertIn(f"good: node {number} ", said)
 
     def test_a_prefix_has_man_pages_and_completions(self) -> None:
         self.command("cmake", "--install", BUILD, "--prefix", self.folder)
