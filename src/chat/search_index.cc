@@ -6,6 +6,8 @@
 
 #include <algorithm>
 #include <chrono>
+#include <ranges>
+#include <vector>
 
 #include "base/hex.h"
 #include "chat/folding.h"
@@ -16,18 +18,20 @@
 namespace parley::chat {
 namespace {
 
-constexpr const char* kIndexVersion = "2 ";  // with words_of() and the marks
+constexpr const char* kIndexVersion = "3 ";  // with words_of() and the marks
 constexpr std::size_t kRowsPerFetch = 100;
 constexpr std::size_t kBytesPerStep = 512UL * 1024;
 constexpr std::size_t kRowsPerCheck = 5'000;  // also of one page's candidates
 constexpr std::size_t kRowsOfGlance = 300;
+constexpr std::size_t kShortWordBytes = 3;  // "the", "会"
 constexpr std::int32_t kMaxHits = 50;
 constexpr std::chrono::seconds kLongestSearch{2};
 constexpr int kStepsBetweenLooks = 100;
 
 constexpr const char* kIndexTables = R"sql(
 CREATE TABLE IF NOT EXISTS progress (whose TEXT PRIMARY KEY, messages INTEGER, events INTEGER, clears_after INTEGER);
-CREATE VIRTUAL TABLE IF NOT EXISTS said USING fts5 (words, marks, tokenize = "ascii tokenchars '_'", columnsize = 0);
+CREATE VIRTUAL TABLE IF NOT EXISTS said USING fts5 (
+  words, marks, tokenize = "ascii tokenchars '_'", columnsize = 0, prefix = 3);
 )sql";
 
 struct Followed {
@@ -40,6 +44,42 @@ struct Followed {
 // Conversation, sender or party as a word, so that one query finds only what concerns the asker. No word of a
 // text has a _: so a query need not name columns, which would halve its speed.
 std::string mark(char kind, auto id) { return std::string{'_', kind} + std::to_string(id.value()); }
+
+std::vector<std::string_view> each_of(std::string_view words) {
+  std::vector<std::string_view> each;
+  for (const auto word : std::views::split(words, ' ')) {
+    if (!word.empty()) {
+      each.emplace_back(word.begin(), word.end());
+    }
+  }
+  return each;
+}
+
+bool is_short(std::string_view word) { return word.size() <= kShortWordBytes; }
+
+// Short words are the common ones, and a phrase of them would walk through most messages. So each two that
+// stand side by side are a word too, which is rarer: " __one_of __of_the".
+std::string pairs_in(const std::vector<std::string_view>& words) {
+  std::string pairs;
+  std::size_t last = 0;  // the second word of the pair before
+  for (std::size_t at = 1; at < words.size(); ++at) {
+    if (is_short(words[at - 1]) && is_short(words[at])) {
+      const bool seems_to_go_on = last != at - 1 && words[last] == words[at - 1];
+      pairs.append(seems_to_go_on ? " _ __" : " __").append(words[at - 1]).append("_").append(words[at]);
+      last = at;
+    }
+  }
+  return pairs;
+}
+
+std::string match_of(const SearchQuery::Phrase& phrase) {
+  if (phrase.is_beginning) {
+    return '"' + phrase.words + "\"* ";
+  }
+  const auto words = each_of(phrase.words);
+  return '"' + (words.size() > 1 && std::ranges::all_of(words, is_short) ? pairs_in(words) : phrase.words) +
+         "\" ";
+}
 
 std::optional<AccountRow> person_named(Store& store, std::string_view typed) {
   return store.accounts.find_alive(fold_name(typed.substr(typed.starts_with('@') ? 1 : 0)));
@@ -73,7 +113,7 @@ struct Match {
 base::Result<Match> match_of(Store& store, AccountId caller, const SearchQuery& query) {
   std::string match;
   for (const SearchQuery::Phrase& phrase : query.phrases) {
-    match += "\"" + phrase.words + (phrase.is_beginning ? "\"* " : "\" ");
+    match += match_of(phrase);
   }
   if (!query.from.empty()) {
     const auto sender = person_named(store, query.from);
@@ -86,7 +126,7 @@ base::Result<Match> match_of(Store& store, AccountId caller, const SearchQuery& 
   if (!place) {
     return std::unexpected(place.error());
   }
-  // All words of a beginning are gathered anew for each query.
+  // All words of a longer beginning are gathered anew for each query.
   const bool has_beginning = std::ranges::any_of(query.phrases, &SearchQuery::Phrase::is_beginning);
   return Match{match + (match.empty() ? "(" : " AND (") + *place + ")",
                query.in.empty() && !has_beginning ? match : ""};
@@ -228,7 +268,8 @@ class SearchIndex::File {
         words += ' ' + words_of(file.label.name);
       }
     }
-    sql_.change("INSERT INTO said (rowid, words, marks) VALUES (?, ?, ?)", row.place.id, words, marks);
+    sql_.change("INSERT INTO said (rowid, words, marks) VALUES (?, ?, ?)", row.place.id, words,
+                marks + pairs_in(each_of(words)));
   }
   bool erase(MessageId id) {
     step_bytes_ += sizeof(MessageRow);

@@ -186,6 +186,35 @@ TEST_F(Rooms, SearchKnowsWordsPhrasesPeoplePlacesAndDays) {
   EXPECT_EQ(search(admin_, "cafe"), Texts());
 }
 
+TEST_F(Rooms, PhrasesAndBeginningsAreFoundWhateverTheLengthOfTheirWords) {
+  const Texts words = {"of", "the", "then", "会"};
+  Texts pairs;
+  Texts said;  // newest first
+  for (const std::string& first : words) {
+    for (const std::string& second : words) {
+      pairs.push_back(first + ' ' + second);
+      for (const std::string& third : words) {
+        said.insert(said.begin(), pairs.back() + ' ' + third);
+        say(ann_, said.front());
+      }
+    }
+  }
+  said.insert(said.begin(), "of the then the 会");  // two pairs that only seem to be one run
+  say(ann_, said.front());
+  const auto with = [&said](const std::string& part) {
+    Texts found;
+    std::ranges::copy_if(said, std::back_inserter(found),
+                         [&](const std::string& text) { return (' ' + text + ' ').contains(part); });
+    return found;
+  };
+  for (const Texts& phrases : {pairs, said}) {
+    for (const std::string& phrase : phrases) {
+      EXPECT_EQ(search(bob_, '"' + phrase + '"'), with(' ' + phrase + ' ')) << phrase;
+      EXPECT_EQ(search(bob_, '"' + phrase + "\"*"), with(' ' + phrase)) << phrase;
+    }
+  }
+}
+
 TEST_F(Rooms, SearchFindsOnlyWhatIsSeenAndForgetsWhatIsGone) {
   const RoomId late = create(ann_, "late", false, true);
   world_.say(ann_, late, "word early");

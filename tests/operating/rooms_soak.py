@@ -109,7 +109,7 @@ class Rooms(Ground):
         rebuilt_ms = took_ms(lambda: wait_until(is_complete, "the index is complete", 600), 1)
         print(f"\nrebuilt in {rebuilt_ms / 1_000:.0f} s, {(self.folder / 'n1/search.db').stat().st_size >> 20} MiB; the longest send meanwhile {max(sends_ms):.0f} ms")
         self.assertEqual(len(list(cluster.pages("MessageService/SearchMessages", "hits", people[1].token, query="meanwhile"))), len(sends_ms))
-        for query in ("w1", "w40000", "absent", "w3 w500", '"w1 w2"', '"w1 w2 w3 w4"', "w12*", "w100 from:p3 in:r7", "w5 before:2999-01-01"):
+        for query in ("w1", "w40000", "absent", "w3 w500", '"w1 w2"', '"w1 w2 w3 w4"', "w12*", "w123*", '"w100 w101 w1"', "w100 from:p3 in:r7", "w5 before:2999-01-01"):
             print(f"{query}: " + ", ".join(f"{took_ms(lambda: search(query, who)):.0f} ms in {len(who.read)} rooms" for who in people[1::-1]))
 
 
