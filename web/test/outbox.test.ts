@@ -52,7 +52,9 @@ test('a message goes from typed to committed to read under one key', async () =>
     }
   });
   timeline.send('hello');
+  expect(tab.app.hasUnsaved()).toBe(true);
   await until(() => marks(timeline)[0] === 'committed');
+  expect(tab.app.hasUnsaved()).toBe(false);
   cluster.markReadBy('bob', cluster.messages.map((message) => message.id));
   await until(() => marks(timeline)[0] === 'read');
   expect(keys.size).toBe(1);

@@ -83,6 +83,10 @@ class ParleyApp implements RunningApp {
     await this.account.peek()?.conversations.loadMore().catch(() => undefined);
   }
 
+  hasUnsaved(): boolean {
+    return this.account.value?.outbox.hasUnsaved() ?? false;
+  }
+
   register(name: string, password: string, invitation = ''): Promise<Outcome> {
     return this.keeper.register(name, password, invitation);
   }

@@ -260,6 +260,7 @@ export interface App {
   loadMoreConversations(): Promise<void>;
   readonly totalUnread: ReadonlySignal<number>;
   readonly queuedCount: ReadonlySignal<number>;
+  hasUnsaved(): boolean; // a message has left its draft and is not on disk yet: it would go with this tab
   readonly settings: { readonly markRead: Signal<boolean>; readonly theme: Signal<Theme>; readonly notify: Signal<boolean>; readonly sound: Signal<boolean> };
   readonly notifications: Notifications;
   readonly access: Access;

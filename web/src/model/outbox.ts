@@ -47,6 +47,7 @@ export class Outbox {
   private readonly over = new AbortController();
   private isPumping = false;
   private readonly stops: readonly (() => void)[];
+  private adding = 0;
   private loads = 0;
   private shownLoad = 0;
 
@@ -83,8 +84,13 @@ export class Outbox {
     const { account, store } = this.world;
     const id = recipientId === undefined ? {} : { recipientId: recipientId.toString() };
     const files = attachments && { files: attachments.map(({ facts }) => facts) };
-    await store.add({ key, account, recipient, ...id, ...more, ...files, body, state: 'queued' }, attachments);
+    this.adding += 1;
+    await store.add({ key, account, recipient, ...id, ...more, ...files, body, state: 'queued' }, attachments).finally(() => { this.adding -= 1; });
     await this.changed();
+  }
+
+  hasUnsaved(): boolean {
+    return this.adding > 0;
   }
 
   async retry(key: string): Promise<void> {

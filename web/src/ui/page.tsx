@@ -120,8 +120,8 @@ function Shell() {
     const { signal } = over;
     document.addEventListener('keydown', keys, { signal });
     for (const type of ['paste', 'dragover', 'drop'] as const) document.addEventListener(type, files, { signal });
-    // Also after Enter: files and their text take a while to reach the outbox.
-    window.addEventListener('beforeunload', (event) => { if (team.files.hasStaged()) event.preventDefault(); }, { signal });
+    // Also after Enter: a message and its files take a while to reach the outbox.
+    window.addEventListener('beforeunload', (event) => { if (team.files.hasStaged() || view.app.hasUnsaved()) event.preventDefault(); }, { signal });
     return () => { over.abort(); };
   }, [view, team]);
   return (

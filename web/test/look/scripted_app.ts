@@ -145,6 +145,7 @@ export class ScriptedApp implements App {
   readonly hasMoreConversations = signal(false);
   readonly totalUnread = signal(0);
   readonly queuedCount = signal(0);
+  readonly hasUnsaved = () => false;
   readonly settings = { markRead: signal(true), theme: signal<Theme>('system'), notify: signal(true), sound: signal(true) };
   readonly notifications = { permission: signal('granted' as const), ask: () => Promise.resolve(), chime: () => true };
   readonly access: Access = {
