@@ -4,6 +4,7 @@ are killed, with what that build's API answered.
 
     make_data.py BUILD OUT.tar.xz      e.g. build/release tests/released/v2.tar.xz
 """
+import base64
 import io
 import json
 import signal
@@ -15,6 +16,7 @@ from pathlib import Path
 from nodes import Cluster
 from views import views
 
+CHUNK = 262_144
 NAMES = ("ada", "bob", "cy.d-e_f", "gone")
 TEXTS = ("first", "zwei Zeilen\nund Umlaute äöü", "שלום עולם", "👩‍👩‍👧‍👦 family", "x" * 16384)
 
@@ -29,6 +31,21 @@ def talk_in_a_room(cluster, ada, bob):
     cluster.call("MessageService/React", bob, messageId=first, emoji="👍")
     cluster.call("MessageService/PinMessage", bob, messageId=first)
     cluster.call("AdminService/SetRegistration", ada, registration="REGISTRATION_INVITATION")
+
+
+def upload(cluster, token, name, content):
+    file = cluster.call("FileService/CreateFile", token, name=name, sizeBytes=len(content))["fileId"]
+    for at in range(0, len(content), CHUNK):
+        cluster.call("FileService/WriteFile", token, fileId=file, offsetBytes=at, data=base64.b64encode(content[at:at + CHUNK]).decode())
+    return file
+
+
+def send_files(cluster, ada):
+    files = [upload(cluster, ada, *file) for file in (("lunch menü.txt", b"soup\n" * 60_000), ("empty", b""), ("deleted", b"soon"))]
+    cluster.call("MessageService/SendMessage", ada, recipient="bob", fileIds=files)
+    cluster.call("FileService/DeleteFile", ada, fileId=files[-1])
+    cluster.call("FileService/SetPicture", ada, fileId=upload(cluster, ada, "face.gif", b"GIF89a"))
+    cluster.call("AdminService/SetFileLimits", ada, fileBytes=30_000_000)
 
 
 def talk(cluster):
@@ -58,6 +75,7 @@ def talk(cluster):
     cluster.call("AccountService/LogOut", ended)
     tokens["logged out"] = ended
     talk_in_a_room(cluster, tokens["ada"], tokens["bob"])
+    send_files(cluster, tokens["ada"])
     return tokens, passwords
 
 

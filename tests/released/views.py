@@ -1,4 +1,6 @@
 """What the API answers to one account: recorded with the data of a release, and compared by those after it."""
+import hashlib
+
 from nodes import wait_until
 
 
@@ -11,6 +13,10 @@ def views(cluster, node, token):
         answer = page("MessageService/SearchMessages", query="lunch")
         return not answer["incomplete"] and answer
 
+    def with_bytes(file):
+        status, _, content = cluster.request(node, "GET", f"/files/{file['id']}", None, {"Authorization": f"Bearer {token}"})
+        return file | {"status": status, "sha256": hashlib.sha256(content).hexdigest()}
+
     return {
         "accounts": page("AccountService/ListAccounts"),
         "conversations": page("MessageService/ListConversations"),
@@ -21,6 +27,8 @@ def views(cluster, node, token):
         "people": page("AccountService/FindPeople"),
         "registration": page("AccountService/GetRegistration"),
         "found": wait_until(found, "the index is complete"),
+        "uploads": [with_bytes(file) for file in page("FileService/ListUploads")["files"]],
+        "file limits": page("FileService/GetFileLimits"),
     }
 
 
