@@ -15,10 +15,10 @@ test('an account is created, left and entered again', async ({ open, consoles })
   const settings = await chat.openSettings();
   await expect(settings.getByText(name)).toBeVisible();
   await expect(settings.getByText('This device')).toBeVisible();
+  consoles.expectRefusal(401); // what the dialog is still asking, and the wrong password
   await settings.getByRole('button', { name: 'Log out' }).click();
   await expect(chat.door).toBeVisible();
 
-  consoles.expectRefusal(401);
   await chat.logIn(name, 'not her password');
   await expect(chat.page.getByRole('alert')).toBeVisible();
   await chat.logIn(name);

@@ -21,14 +21,14 @@ async function setLifecycle({ page }: ChatPage, state: 'frozen' | 'active'): Pro
 
 // What a start without a node shows is written down a moment after it came: the list, and what is unread.
 async function expectKept({ page }: ChatPage): Promise<void> {
-  const count = (): Promise<number> => page.evaluate(() => new Promise<number>((resolve) => {
+  const names = (): Promise<string[]> => page.evaluate(() => new Promise<string[]>((resolve) => {
     const opening = indexedDB.open('parley');
     opening.onsuccess = () => {
-      const counting = opening.result.transaction('kept').objectStore('kept').count();
-      counting.onsuccess = () => { opening.result.close(); resolve(counting.result); };
+      const reading = opening.result.transaction('kept').objectStore('kept').getAllKeys();
+      reading.onsuccess = () => { opening.result.close(); resolve((reading.result as string[]).map((key) => key.replace(/^\d+\./, ''))); };
     };
   }));
-  await expect.poll(count).toBeGreaterThanOrEqual(2);
+  await expect.poll(names).toEqual(expect.arrayContaining(['conversations', 'unread']));
 }
 
 test('ten leaders are killed under an open page, and nothing is said about it', async ({ open, person, cluster }) => {

@@ -90,8 +90,13 @@ test('the outbox keeps a file without a network; what is cancelled or too large 
   const chat = await open({ as: ann, host: 'localhost', ...kCalm });
   const { page } = chat;
   await chat.open(ann.name);
-  await chat.attach({ ...kNotes, buffer: Buffer.alloc(2_000) });
-  await expect(page.getByText('is too large (2 KB). The limit is 1 KB.')).toBeVisible();
+  // The page takes any file until it has heard of the limit.
+  await expect(async () => {
+    const remove = button(page, `Remove ${kNotes.name}`);
+    if (await remove.isVisible()) await remove.click();
+    await chat.attach({ ...kNotes, buffer: Buffer.alloc(2_000) });
+    await expect(page.getByText('is too large (2 KB). The limit is 1 KB.')).toBeVisible({ timeout: 10_000 });
+  }).toPass();
   await (await cluster.admin()).client(AdminService).setFileLimits({ fileBytes: 25_000_000n });
   await page.evaluate(() => navigator.serviceWorker.ready);
   consoles.wasOffline = true;

@@ -57,6 +57,7 @@ test('a reload in the middle of a send: the same message goes out again, once', 
   const lost = cluster.loseOneReply(kSend);
   await anns.send('sent and asked again');
   await anns.send('behind it');
+  await expect(anns.message('behind it')).toHaveCount(1);
   await lost.answered;
   cluster.wasFaulty = true; // the reload ends the request that waits for its answer
   await anns.page.reload();
@@ -98,6 +99,7 @@ test('a reload while offline shows the page, the conversations and what waits', 
   await anns.expectRow(ben.name, 'kept in the list');
   await goOffline(anns);
   await anns.send('written offline');
+  await anns.expectMark('written offline', 'Queued');
   await anns.composer.fill('half a sentence');
   await anns.page.reload();
   await expect(anns.banner).toHaveAttribute('data-connection', 'offline');

@@ -71,6 +71,7 @@ test('a team sets itself up: names, a room, members, mentions and counts', async
   await button(page, /^ben Online/).click();
   await expectAccessible(annas);
   await button(page, 'Remove from room').click();
+  await expect(button(page, /^ben/)).toHaveCount(0);
   await expect(bens.page.getByText('You are not in this room')).toBeVisible();
   await button(bens.page, 'Back to the conversations').tap();
   await button(bens.page, 'Browse').tap();
@@ -106,6 +107,7 @@ test('messages are answered, edited, reacted to, pinned, found and deleted', asy
   await expect(bens.composer).toBeFocused();
   await bens.composer.fill('בשמחה, נתראה שם!');
   await button(bens.page, 'Send').tap();
+  await anns.expectCommitted('Lunch at one?');
   await anns.composer.press('ArrowUp');
   await anns.send('Lunch at two?');
   await expect(button(bens.page, /^In reply to/)).toContainText('Lunch at two?');
@@ -157,6 +159,7 @@ test('a reply to a room arrives once through a lost answer and a reload, and two
   await chat.send('I am');
   await button(chat.messages.first(), 'Reply').click();
   await chat.send('Until six');
+  await expect(chat.message('Until six')).toHaveCount(1);
   await lost.answered;
   cluster.wasFaulty = true;
   await chat.page.reload();

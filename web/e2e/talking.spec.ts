@@ -50,7 +50,7 @@ test('two browsers talk through two different nodes, live, with no polling', asy
     // again, a write with its request_id, and looks for a node that is better.
     const all = (wanted: string): Request[] => asked.filter((request) => methodOf(request) === wanted);
     const writes = (wanted: string): number => new Set(all(wanted).map((request) => request.postDataBuffer()?.toString('latin1'))).size;
-    const expected = ['MarkRead', 'GetUnreadCounts', 'SendMessage', 'GetStatus', 'Watch', 'GetProfiles']; // the last for presence, which no event tells of
+    const expected = ['MarkRead', 'GetUnreadCounts', 'SendMessage', 'GetStatus', 'Watch', 'GetAccount', 'GetProfiles']; // the last for presence, which no event tells of
     expect(asked.map(methodOf).filter((method) => !expected.includes(method))).toEqual([]);
     expect(writes('SendMessage')).toBe(1);
     expect(writes('MarkRead')).toBeLessThanOrEqual(lines.length);
@@ -197,12 +197,17 @@ test('what cannot be delivered is marked failed, says why, and can be discarded'
   await expect(chat.message('too late')).toHaveCount(0);
 });
 
-test('two tabs of one account agree, on one stream', async ({ open, person }) => {
+test('two tabs of one account agree, on one stream', async ({ open, person, consoles }) => {
   const [ann, ben] = [await person('ann'), await person('ben')];
-  const first = await open({ as: ann });
-  const watches: string[] = [];
-  const page = await first.page.context().newPage();
-  page.on('request', (request) => { if (request.url().endsWith('/Watch')) watches.push(request.url()); });
+  const first = await open();
+  const context = first.page.context();
+  const streams = new Set<Request>();
+  context.on('request', (request) => { if (request.url().endsWith('/Watch')) streams.add(request); });
+  context.on('requestfinished', (request) => { streams.delete(request); });
+  context.on('requestfailed', (request) => { streams.delete(request); });
+  await first.logIn(ann.name);
+  await first.expectLive();
+  const page = await context.newPage();
   await page.goto(`${first.origin}/`);
   const { ChatPage } = await import('./support/chat_page');
   const second = new ChatPage(page, first.origin);
@@ -220,11 +225,11 @@ test('two tabs of one account agree, on one stream', async ({ open, person }) =>
   await expect(second.message('heard')).toHaveCount(1);
   await first.send('from the first');
   await second.expectCommitted('from the first');
-  expect(await first.bodies()).toEqual(['a whole thought', 'heard', 'from the first']);
-  expect(await second.bodies()).toEqual(['a whole thought', 'heard', 'from the first']);
-  expect(watches, 'the second tab opened no stream of its own').toEqual([]);
+  for (const tab of [first, second]) await tab.expectBodies(['a whole thought', 'heard', 'from the first']);
+  // A new tab that hears too late of the first one takes the lead from it.
+  await expect.poll(() => streams.size, 'one stream for both').toBe(1);
 
-  // The tab that led is closed: the other one goes on.
+  // The older tab is closed: the other one goes on.
   await first.page.close();
   await ben.send(ann.name, 'still there?');
   await expect(second.message('still there?')).toHaveCount(1);
@@ -235,7 +240,7 @@ test('two tabs of one account agree, on one stream', async ({ open, person }) =>
   await third.visit();
   await third.expectLive();
   const settings = await third.openSettings();
-  await expect(settings.getByText('This device')).toBeVisible(); // else that call may be refused, which the browser prints
+  consoles.expectRefusal(401); // what the dialog is still asking
   await settings.getByRole('button', { name: 'Log out' }).click();
   await expect(third.door).toBeVisible();
   await expect(second.door).toBeVisible();

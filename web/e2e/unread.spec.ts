@@ -32,10 +32,9 @@ test('80 unread messages: it opens at the first, one step leads to the newest, a
   await expect.poll(() => ann.unread()).toBeLessThan(left);
   expect(await ann.unread()).toBeGreaterThan(0);
 
+  const next = (await ann.conversation(ben.name)).find((message) => !message.read)?.body ?? '';
   await firstUnread.click();
   await expect(line).toBeInViewport();
-  const held = await ann.conversation(ben.name);
-  const next = held.find((message) => !message.read)?.body ?? '';
   await expect(chat.message(next)).toBeInViewport();
   await expect(firstUnread).toHaveCount(0);
 
