@@ -10,8 +10,8 @@ import struct
 import unittest
 from pathlib import Path
 
-from ground import (BUILD, PATIENCE_S, Cluster, Ground, begin, end, free_port, inbox, logged, register, send, talking,
-                    wait_until)
+from ground import (BUILD, PASSWORD, PATIENCE_S, Cluster, Ground, begin, end, free_port, inbox, logged, register, send,
+                    talking, wait_until)
 
 GREETING = b"PARLEY NODE 1\r\n"
 
@@ -173,6 +173,14 @@ class Tls(Ground):
         registering = ("--authority", "public/authority.crt", "register", "ann", "--servers")
         self.assertIn("for another name", self.parley(*registering, f"127.0.0.1:{cluster.client[1]}", code=3))
         self.parley(*registering, f"localhost:{cluster.client[1]}")
+
+    def test_a_handshake_may_outlast_the_command(self) -> None:
+        """gRPC dials again after a refusal, in a thread that runs on while the process ends."""
+        cluster = self.cluster(1, tls=True)
+        cluster.start()
+        said = self.command("env", f"LD_PRELOAD={BUILD}/tests/libparley_exit_preload.so", BUILD / "parley", "--password-stdin", "--tls",
+                            "login", "ann", "--servers", f"127.0.0.1:{cluster.client[1]}", code=3, stdin=PASSWORD + "\n")
+        self.assertIn("OpenSSL is whole", said)
 
     def test_from_clear_to_tls_and_to_another_authority_while_people_talk(self) -> None:
         cluster = self.cluster(3)
