@@ -123,3 +123,14 @@ function(parley_test name)
   endif()
   parley_register_test(${name} ${alone} COMMAND ${name} LABELS ${arg_LABELS} TIMEOUT ${arg_TIMEOUT})
 endfunction()
+
+# tests/libparley_NAME.so from NAME.cc, for LD_PRELOAD. Without sanitizers of its own: the program's are in the
+# program, and so in front of it.
+function(parley_preload name)
+  cmake_parse_arguments(PARSE_ARGV 1 arg "" "" "DEPENDS")
+  add_library(parley_${name} SHARED ${name}.cc)
+  target_link_libraries(parley_${name} PRIVATE parley_options ${arg_DEPENDS})
+  target_include_directories(parley_${name} PRIVATE ${PROJECT_SOURCE_DIR})
+  target_compile_options(parley_${name} PRIVATE -fno-sanitize=all)
+  set_target_properties(parley_${name} PROPERTIES LIBRARY_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/tests)
+endfunction()

@@ -13,9 +13,5 @@ if(TARGET parley_installed)
   add_dependencies(package_suite parley_installed)
 endif()
 
-# Without sanitizers of its own: the program's are in the program.
-add_library(parley_exit_preload SHARED exit_preload.cc)
-target_link_libraries(parley_exit_preload PRIVATE parley_options OpenSSL::Crypto)
-target_compile_options(parley_exit_preload PRIVATE -fno-sanitize=all)
-set_target_properties(parley_exit_preload PROPERTIES LIBRARY_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/tests)
+parley_preload(exit_preload DEPENDS OpenSSL::Crypto)
 add_dependencies(tls_suite parley_exit_preload)

@@ -5,13 +5,8 @@ target_include_directories(parley_process_fixture PUBLIC ${PROJECT_SOURCE_DIR})
 target_link_libraries(parley_process_fixture PUBLIC
   parley_options parley_client parley_cli_runner parley_http_connection PkgConfig::sodium fmt::fmt GTest::gmock GTest::gtest)
 
-# Loaded in front of a node's C library: wrong clocks, syncs that fail, power failures. Without sanitizers of its own:
-# the program's are in the program, and so in front of it.
-add_library(parley_fault_preload SHARED fault_preload.cc)
-target_link_libraries(parley_fault_preload PRIVATE parley_options ${CMAKE_DL_LIBS})
-target_include_directories(parley_fault_preload PRIVATE ${PROJECT_SOURCE_DIR})
-target_compile_options(parley_fault_preload PRIVATE -fno-sanitize=all)
-set_target_properties(parley_fault_preload PROPERTIES LIBRARY_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/tests)
+# Loaded in front of a node's C library: wrong clocks, syncs that fail, power failures.
+parley_preload(fault_preload DEPENDS ${CMAKE_DL_LIBS})
 add_dependencies(parley_process_fixture parley_fault_preload)
 
 #
@@ -56,10 +51,7 @@ endif()
 parley_suite(demo_suite 600)
 # What it counts, a sanitizer does otherwise.
 if(PARLEY_SANITIZER STREQUAL "")
-  add_library(parley_count_preload SHARED count_preload.cc)
-  target_link_libraries(parley_count_preload PRIVATE parley_options ${CMAKE_DL_LIBS})
-  target_include_directories(parley_count_preload PRIVATE ${PROJECT_SOURCE_DIR})
-  set_target_properties(parley_count_preload PROPERTIES LIBRARY_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/tests)
+  parley_preload(count_preload DEPENDS ${CMAKE_DL_LIBS})
   parley_suite(cost_suite 200)
   add_dependencies(cost_suite parley_count_preload)
 endif()
