@@ -174,7 +174,7 @@ class Tls(Ground):
         self.assertIn("for another name", self.parley(*registering, f"127.0.0.1:{cluster.client[1]}", code=3))
         self.parley(*registering, f"localhost:{cluster.client[1]}")
 
-    def test_a_handshake_may_outlast_the_command(self) -> None:
+    def test_openssl_outlasts_the_exit_handlers(self) -> None:
         """gRPC dials again after a refusal, in a thread that runs on while the process ends."""
         cluster = self.cluster(1, tls=True)
         cluster.start()
