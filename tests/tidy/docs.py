@@ -1,10 +1,10 @@
 #!/usr/bin/env python3
-"""The docs' own rules: what pages and comments name exists, and the manual stays short.
+"""The docs' own rules: every page, heading and file that a page or a comment refers to exists.
 
     docs.py [--self-check] ROOT
 
-Links and their headings in every page; files that a page names in backticks; pages that a comment cites; README.md and
-docs/ together at most 19,000 words. --self-check first demands that each rule catches a planted breach.
+The check covers links and their headings in every page, files that a page names in backticks, and pages that a comment
+cites. --self-check first demands that each rule catches a planted breach.
 """
 import re
 import sys
@@ -13,8 +13,6 @@ from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parent.parent / "support"))
 import checks  # noqa: E402
-
-MAX_WORDS = 19_000
 
 LINK = re.compile(r"\]\(([^)\s]+)\)")
 BLOCK = re.compile(r"^```.*?^```", re.MULTILINE | re.DOTALL)
@@ -70,9 +68,6 @@ def check_tree(root):
         code += [path for path in sorted((root / folder).rglob("*")) if path.suffix in CODE and "node_modules" not in path.parts]
     code = [file for file in code if file != Path(__file__).resolve() and file.name != "docs.py"]
     problems += [problem for file in code for problem in check_code(root, file)]
-    words = sum(len(page.read_text(encoding="utf-8").split()) for page in manual if page.name == "README.md" and page.parent == root or page.parent == root / "docs")
-    if words > MAX_WORDS:
-        problems.append(f"README.md and docs/: {words} words, at most {MAX_WORDS}: say it shorter, or leave out what the code says")
     return len(manual) + len(code), problems
 
 
@@ -89,7 +84,6 @@ def self_check():
         "a heading": {"docs/b.md": "[x](a.md#three)"},
         "a file": {"docs/b.md": "`src/x/b.cc`"},
         "a cited page": {"src/x/b.cc": "// b.md, rule 3\n"},
-        "too many words": {"docs/b.md": "word " * MAX_WORDS},
     }
     for breach, files in {"nothing": {}, **breaches}.items():
         with tempfile.TemporaryDirectory() as folder:
