@@ -1,5 +1,4 @@
 #include "chat/message_table.h"
-#include "base/limits.h"
 
 namespace parley::chat {
 
@@ -88,9 +87,9 @@ MessageTable::MessageTable(SQLite::Database& db, RowHints& hints)
       first_of_(db, "SELECT id FROM message WHERE conversation = ? AND lane = ? ORDER BY id LIMIT ?"),
       count_(db, "SELECT count(*) FROM message WHERE conversation = ? AND lane = ?"),
       set_body_(db, "UPDATE message SET body = ? WHERE id = ?"),
-      count_unread_(db,
-                    "SELECT sum(sender != ?) FROM (SELECT sender FROM message WHERE conversation = ? AND "
-                    "lane = ? AND id > ? ORDER BY id DESC LIMIT ?)"),
+      senders_(db,
+               "SELECT id, sender FROM message WHERE conversation = ? AND lane = ? AND id > ? AND id <= ? "
+               "ORDER BY id DESC LIMIT ?"),
       between_(db,
                "SELECT id, conversation, lane, sender, sent_at_unix_ms, request_id, body FROM message "
                "WHERE id > ? AND id <= ? ORDER BY id LIMIT ?") {}
@@ -167,9 +166,14 @@ std::int64_t MessageTable::count(ConversationId conversation, Lane lane) {
   return run.step() ? run.integer(0) : 0;
 }
 
-std::uint32_t MessageTable::count_unread(RoomId room, AccountId reader, MessageId after) {
-  Run run(on_all(count_unread_), reader, room, kLaneOfRoom, after, base::kMaxUnreadCounted);
-  return run.step() ? static_cast<std::uint32_t>(run.integer(0)) : 0;
+std::vector<MessageSender> MessageTable::senders_in_room(RoomId room, MessageId after, MessageId last,
+                                                         std::size_t limit) {
+  std::vector<MessageSender> senders;
+  Run run(on_all(senders_), room, kLaneOfRoom, after, last, static_cast<std::int64_t>(limit));
+  while (run.step()) {
+    senders.push_back({.id = run.id<MessageId>(0), .sender = run.id<AccountId>(1)});
+  }
+  return senders;
 }
 
 std::vector<MessageRow> MessageTable::between(Position after, Position until, std::size_t limit) {

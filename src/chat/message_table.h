@@ -76,6 +76,11 @@ struct MessageRow {
   }
 };
 
+struct MessageSender {
+  MessageId id;
+  AccountId sender;
+};
+
 class MessageTable {
  public:
   MessageTable(SQLite::Database& db, RowHints& hints);
@@ -96,8 +101,9 @@ class MessageTable {
   [[nodiscard]] std::optional<MessageId> last_below(ConversationId conversation, Lane lane, MessageId than);
   [[nodiscard]] std::vector<MessageId> first_of(ConversationId conversation, Lane lane, std::size_t limit);
   [[nodiscard]] std::int64_t count(ConversationId conversation, Lane lane);
-  // Of others, among the newest of a room.
-  [[nodiscard]] std::uint32_t count_unread(RoomId room, AccountId reader, MessageId after);
+  // Returns the newest `limit` messages of a room with an id in (after, last], newest first.
+  [[nodiscard]] std::vector<MessageSender> senders_in_room(RoomId room, MessageId after, MessageId last,
+                                                           std::size_t limit);
   // Of everybody, by id: after `after`, up to `until`, at most `limit`.
   [[nodiscard]] std::vector<MessageRow> between(Position after, Position until, std::size_t limit);
 
@@ -119,7 +125,7 @@ class MessageTable {
   Prepared first_of_;
   Prepared count_;
   Prepared set_body_;
-  Prepared count_unread_;
+  Prepared senders_;
   Prepared between_;
 };
 

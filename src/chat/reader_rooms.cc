@@ -4,7 +4,7 @@
 namespace parley::chat {
 namespace {
 
-RoomView view_of(Store& store, const Room& room, AccountId viewer) {
+RoomView view_of(Store& store, UnreadCounter& unread, const Room& room, AccountId viewer) {
   RoomView view{room.id, room, store.rooms.seat(room.id, viewer)};
   view.picture = store.files.picture_of(holder(room.id));
   if (!view.seat) {
@@ -16,7 +16,7 @@ RoomView view_of(Store& store, const Room& room, AccountId viewer) {
     view.last_message = quote_of(store, *last);
   }
   if (last > view.seat->read_up_to) {
-    view.unread_count = store.messages.count_unread(room.id, viewer, view.seat->read_up_to);
+    view.unread_count = unread.count(store.messages, *view.seat, *last);
     view.mention_count = store.rooms.count_mentions(*view.seat);
   }
   return view;
@@ -31,7 +31,7 @@ base::Result<RoomView> Reader::room(AccountId caller, RoomId id, const std::stri
     if (is_unknown_to(store, id, caller)) {
       return std::unexpected(error_of(Verdict::no_such_room));
     }
-    return view_of(store, *store.rooms.find(id), caller);
+    return view_of(store, state_->unread, *store.rooms.find(id), caller);
   });
 }
 
@@ -40,7 +40,9 @@ base::Result<Page<RoomView>> Reader::rooms(AccountId caller, bool joined_only, c
   return state_->paged<RoomView>(what, page, &RoomView::id, [&](RoomId last, std::size_t limit) {
     Store& store = state_->store;
     std::vector<RoomView> views;
-    const auto add = [&](RoomId id) { views.push_back(view_of(store, *store.rooms.find(id), caller)); };
+    const auto add = [&](RoomId id) {
+      views.push_back(view_of(store, state_->unread, *store.rooms.find(id), caller));
+    };
     if (joined_only) {
       std::ranges::for_each(store.rooms.seats_of(caller, last, limit), add, &Seat::room);
     } else {

@@ -13,13 +13,14 @@
 #include "chat/reader.h"
 #include "chat/sqlite.h"
 #include "chat/store.h"
+#include "chat/unread_counter.h"
 #include "chat/validate.h"
 #include "chat/views.h"
 
 namespace parley::chat {
 
 struct Reader::State {
-  // A page asks for a few hundred accounts; nothing of one snapshot is used in the next.
+  // A page asks for a few hundred accounts; the store keeps nothing from one snapshot to the next.
   static constexpr std::size_t kCacheRows = 2'000;
 
   State(std::unique_ptr<SQLite::Database> opened, const FormatLimits& with)
@@ -72,6 +73,7 @@ struct Reader::State {
   std::unique_ptr<SQLite::Database> db;
   FormatLimits limits;
   Store store;
+  UnreadCounter unread;
   bool in_snapshot = false;
 };
 

@@ -236,7 +236,7 @@ std::set<std::string> statements_in_the_source() {
   for (const auto& file : std::filesystem::recursive_directory_iterator(PARLEY_SOURCES)) {
     const std::string extension = file.path().extension();
     const bool is_of_the_node = file.path().filename() != "schema.cc" &&
-                                file.path().filename() != "search_index.cc" &&
+                                !file.path().filename().string().starts_with("search_") &&
                                 !file.path().string().starts_with(PARLEY_SOURCES "/sim/");
     if ((extension == ".cc" || extension == ".h") && is_of_the_node) {
       std::ifstream in(file.path());
@@ -364,12 +364,9 @@ const std::map<std::string, const char*> kFromTheBeginning = {
     {"DELETE FROM guess WHERE expires_ms <= ? AND position IN (SELECT position FROM guess ORDER BY position "
      "LIMIT ?)",
      "as many as one sweep may forget"},
-    {"SELECT sum(sender != ?) FROM (SELECT sender FROM message WHERE conversation = ? AND lane = ? AND id > "
-     "? ORDER BY id DESC LIMIT ?)",
-     "what it has found"},
     {"SELECT sum(sender != ?1) FROM (SELECT sender FROM mention WHERE room = ?2 AND account IN (0, ?1) AND "
      "message > ?3 LIMIT ?4)",
-     "the same"},
+     "what it has found"},
 };
 constexpr const char* kSortsTheRowsOfOneRequest = "ORDER BY owner = ?2 DESC, owner LIMIT 1";
 
@@ -398,8 +395,8 @@ TEST(Budget, EveryStatementIsRunAndFindsItsRowsByAnIndex) {
   }
   std::erase_if(run, is_behind);
   std::erase_if(run, [](const std::string& sql) {
-    return sql.contains("said") || sql.contains(" progress") || sql.contains("sqlite_master") ||
-           sql.ends_with(';');  // the index, and the making of tables
+    return sql.contains("shard") || sql.contains(" progress") || sql.contains(" deleted_account") ||
+           sql.contains("sqlite_master") || sql.ends_with(';');  // the index, and the making of tables
   });
   EXPECT_THAT(run, ::testing::ContainerEq(written));
   Explained explained(world.path());
