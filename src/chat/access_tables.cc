@@ -157,11 +157,9 @@ std::vector<AuditEntry> AuditTable::before(Position position, bool admins_only, 
       position, admins_only, Shelf::admins, limit);
 }
 
-bool AuditTable::has_between(Action action, Position after, Position until) {
-  return sql_
-      .first<int>("SELECT 1 FROM audit WHERE position > ? AND position <= ? AND action = ?", after, until,
-                  action)
-      .has_value();
+std::vector<AccountId> AuditTable::subjects_between(Action action, Position after, Position until) {
+  return sql_.all<AccountId>("SELECT subject FROM audit WHERE position > ? AND position <= ? AND action = ?",
+                             after, until, action);
 }
 
 void GuessTable::note_home(AccountId account, const std::string& network, Position position) {

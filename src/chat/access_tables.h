@@ -73,7 +73,8 @@ class AuditTable {
   void append(const AuditEntry& entry, std::int64_t kept);
   // Newest first.
   [[nodiscard]] std::vector<AuditEntry> before(Position position, bool admins_only, std::size_t limit);
-  [[nodiscard]] bool has_between(Action action, Position after, Position until);
+  // Returns the accounts to which `action` was done at a position in (after, until].
+  [[nodiscard]] std::vector<AccountId> subjects_between(Action action, Position after, Position until);
 
  private:
   Statements sql_;

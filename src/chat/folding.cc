@@ -3,51 +3,17 @@
 #include <utf8proc.h>
 
 #include <algorithm>
-#include <array>
-#include <initializer_list>
-#include <vector>
 
 #include "base/limits.h"
 #include "base/plain_text.h"
 #include "base/text_list.h"
+#include "chat/code_points.h"
 
 namespace parley::chat {
 namespace {
 
-using Char = utf8proc_int32_t;
-using Chars = std::vector<Char>;
-
-constexpr unsigned kFolded = UTF8PROC_DECOMPOSE | UTF8PROC_COMPAT | UTF8PROC_CASEFOLD | UTF8PROC_IGNORE;
 constexpr Char kAsEmoji = 0xfe0f;
 constexpr Char kKeycap = 0x20e3;
-
-Chars chars_of(std::string_view text, unsigned options = 0) {
-  Chars chars(text.size());
-  for (bool has_fitted = false; !has_fitted;) {
-    // NOLINTNEXTLINE(clang-analyzer-optin.core.EnumCastOutOfRange): a set of flags
-    const auto how = static_cast<utf8proc_option_t>(options);
-    const auto count = utf8proc_decompose(reinterpret_cast<const utf8proc_uint8_t*>(text.data()),
-                                          std::ssize(text), chars.data(), std::ssize(chars), how);
-    has_fitted = count <= std::ssize(chars);
-    chars.resize(count < 0 ? 0 : static_cast<std::size_t>(count));
-  }
-  return chars;
-}
-
-void append_char(std::string& out, Char c) {
-  std::array<utf8proc_uint8_t, 4> bytes{};
-  out.append(bytes.begin(), bytes.begin() + utf8proc_encode_char(c, bytes.data()));
-}
-
-void end_word(std::string& out) {
-  if (!out.empty() && out.back() != ' ') {
-    out.push_back(' ');
-  }
-}
-
-bool is_within(Char c, std::initializer_list<std::pair<Char, Char>> ranges) {
-  return std::ranges::any_of(ranges, [c](auto range) { return c >= range.first && c <= range.second; });
-}
 
 // With the vowel points of Hebrew and Arabic, which most writers leave out.
 bool is_accent(Char c) {
@@ -57,21 +23,6 @@ bool is_accent(Char c) {
 // It breaks the line, or reorders its neighbours.
 bool is_control(Char c) {
   return is_within(c, {{0, 0x1f}, {0x7f, 0x9f}, {0x2028, 0x202e}, {0x2066, 0x2069}});
-}
-
-bool is_pictograph(Char c) {
-  return utf8proc_category(c) == UTF8PROC_CATEGORY_SO || is_within(c, {{0x1f000, 0x1faff}});
-}
-
-// Thai, Lao, Burmese, Khmer, kana, Han; and Korean, whose words take on endings.
-bool is_word_by_itself(Char c) {
-  return is_within(c, {{0xe00, 0xeff},
-                       {0x1000, 0x109f},
-                       {0x1100, 0x11ff},
-                       {0x1780, 0x17ff},
-                       {0x3040, 0x9fff},
-                       {0x20000, 0x3ffff}}) ||
-         is_pictograph(c);
 }
 
 // Letters whose stroke is no accent to Unicode.
@@ -179,32 +130,16 @@ base::Result<std::string> check_emoji(std::string_view text) {
   return emoji;
 }
 
-std::string words_of(std::string_view text) {
-  const bool is_ascii = std::ranges::all_of(text, [](unsigned char c) { return c < 0x80; });
-  std::string words;
-  for (const Char c : is_ascii ? Chars(text.begin(), text.end()) : chars_of(text, kFolded)) {
+std::string letters_of(std::string_view text) {
+  std::string letters;
+  for (const Char c : chars_of(text, kFolded)) {
     const auto category = utf8proc_category(c);
     const bool is_letter =
         category >= UTF8PROC_CATEGORY_LU && category <= UTF8PROC_CATEGORY_NO;  // or mark, or digit
-    if (c < 0x80 && is_letter) {
-      words.push_back(static_cast<char>(c | ' '));
-    } else if (c < 0x80 || (!is_letter && !is_pictograph(c))) {
-      end_word(words);
-    } else if (is_word_by_itself(c)) {
-      end_word(words);
-      append_char(words, c);
-      end_word(words);
-    } else if (!is_accent(c)) {
-      append_char(words, without_stroke(c));
+    if ((is_letter || is_pictograph(c)) && !is_accent(c)) {
+      append_char(letters, without_stroke(c));
     }
   }
-  words.resize(words.size() - (words.ends_with(' ') ? 1 : 0));
-  return words;
-}
-
-std::string letters_of(std::string_view text) {
-  std::string letters = words_of(text);
-  std::erase(letters, ' ');
   return letters;
 }
 

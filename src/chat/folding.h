@@ -23,10 +23,8 @@ namespace parley::chat {
 // One emoji, in the same form from every keyboard.
 [[nodiscard]] base::Result<std::string> check_emoji(std::string_view text);
 
-// Without case, accents and punctuation, a blank between two. In scripts without blanks each character is a
-// word.
-[[nodiscard]] std::string words_of(std::string_view text);
-// The same without the blanks.
+// The letters, digits and pictographs of `text`, without case and accents. The state stores this result as
+// the key of a display name, so it must stay the same for the same text. Message search uses search_words().
 [[nodiscard]] std::string letters_of(std::string_view text);
 
 }  // namespace parley::chat

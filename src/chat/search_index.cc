@@ -6,22 +6,30 @@
 
 #include <algorithm>
 #include <chrono>
+#include <functional>
+#include <optional>
 #include <ranges>
 #include <vector>
 
 #include "base/hex.h"
 #include "chat/folding.h"
 #include "chat/lane_merge.h"
+#include "chat/message_content.h"
 #include "chat/names.h"
 #include "chat/reader_state.h"
+#include "chat/search_shards.h"
+#include "chat/search_words.h"
 
 namespace parley::chat {
 namespace {
 
-constexpr const char* kIndexVersion = "3 ";  // with words_of() and the marks
+// An index of another version is discarded and rebuilt. Raise it when search_words(), the marks or the tables
+// change.
+constexpr const char* kIndexVersion = "4 ";
 constexpr std::size_t kRowsPerFetch = 100;
 constexpr std::size_t kBytesPerStep = 512UL * 1024;
-constexpr std::size_t kRowsPerCheck = 5'000;  // also of one page's candidates
+constexpr std::size_t kRowsPerClear = 1'000;
+constexpr std::size_t kRowsPerCheck = 5'000;  // the candidates for one page
 constexpr std::size_t kRowsOfGlance = 300;
 constexpr std::size_t kShortWordBytes = 3;  // "the", "会"
 constexpr std::int32_t kMaxHits = 50;
@@ -29,16 +37,20 @@ constexpr std::chrono::seconds kLongestSearch{2};
 constexpr int kStepsBetweenLooks = 100;
 
 constexpr const char* kIndexTables = R"sql(
-CREATE TABLE IF NOT EXISTS progress (whose TEXT PRIMARY KEY, messages INTEGER, events INTEGER, clears_after INTEGER);
-CREATE VIRTUAL TABLE IF NOT EXISTS said USING fts5 (
-  words, marks, tokenize = "ascii tokenchars '_'", columnsize = 0, prefix = 3);
+CREATE TABLE IF NOT EXISTS progress (whose TEXT PRIMARY KEY, messages INTEGER, events INTEGER);
+CREATE TABLE IF NOT EXISTS deleted_account (account INTEGER PRIMARY KEY, below INTEGER);
 )sql";
 
 struct Followed {
   std::string whose;
   Position messages;
   Position events;
-  MessageId clears_after = kLastMessageId;  // rows above it may be of messages that have gone with an account
+};
+
+// A deleted account whose direct messages with an id under `below` have not been checked yet.
+struct AccountToClear {
+  AccountId account;
+  MessageId below;
 };
 
 // Conversation, sender or party as a word, so that one query finds only what concerns the asker. No word of a
@@ -126,10 +138,7 @@ base::Result<Match> match_of(Store& store, AccountId caller, const SearchQuery& 
   if (!place) {
     return std::unexpected(place.error());
   }
-  // All words of a longer beginning are gathered anew for each query.
-  const bool has_beginning = std::ranges::any_of(query.phrases, &SearchQuery::Phrase::is_beginning);
-  return Match{match + (match.empty() ? "(" : " AND (") + *place + ")",
-               query.in.empty() && !has_beginning ? match : ""};
+  return Match{match + (match.empty() ? "(" : " AND (") + *place + ")", query.in.empty() ? match : ""};
 }
 
 // The ids up to it were sent earlier, as far as the clocks did not go back.
@@ -157,45 +166,119 @@ Quote neighbour(Store& store, AccountId caller, const MessagePlace& place, bool 
   return quote_of(store, merge.empty() ? MessageId() : merge.next());
 }
 
+// Whether any account can still read the message. A direct message becomes unreadable when its recipient's
+// account is deleted, which is before a sweep removes its row.
+bool is_readable(Store& store, const MessagePlace& place) {
+  Event event;
+  return place.lane == kLaneOfRoom || address(event, store, place);
+}
+
+// Returns nothing for a message that must not be found.
+std::optional<SearchEntry> search_entry_of(Store& store, const MessageRow& row) {
+  const auto details = store.details.find(row.place.id);
+  if ((details && details->is_retracted) || !is_readable(store, row.place)) {
+    return std::nullopt;
+  }
+  std::string marks = mark('c', row.place.conversation) + ' ' + mark('s', row.sender);
+  if (row.place.lane != kLaneOfRoom) {
+    const Pair pair = store.conversations.members(row.place.conversation).value_or(Pair());
+    marks += ' ' + mark('p', pair.low) + ' ' + mark('p', pair.high);
+  }
+  std::string words = search_words(row.body);
+  if (details) {  // every message with files has some
+    for (const File& file : store.files.used_by(holder(row.place.id))) {
+      words += ' ' + search_words(file.label.name);
+    }
+  }
+  marks += pairs_in(each_of(words));
+  return SearchEntry{.id = row.place.id, .words = std::move(words), .marks = std::move(marks)};
+}
+
 }  // namespace
 
 class SearchIndex::File {
  public:
-  explicit File(const std::string& path) : db_(open_for_one(path)) { db_->exec(kIndexTables); }
+  File(const std::string& path, std::size_t shard_bytes)
+      : db_(open_for_one(path)), shards_(*db_, shard_bytes) {
+    db_->exec(kIndexTables);
+    truncate_wal();  // the last process may have ended between a purge and its checkpoint
+  }
 
   // False: it is of no use for this state.
   bool begin_with(const StateRow& state) {
     const std::string whose = kIndexVersion + base::to_string(state.cluster_id);
-    at_ = sql_.first<Followed>("SELECT * FROM progress")
+    at_ = sql_.first<Followed>("SELECT whose, messages, events FROM progress")
               .value_or(Followed{.whose = whose, .events = state.applied});
     return at_.whose == whose && at_.events >= state.last_dropped_event;
   }
 
-  Progress follow(Store& store) {
+  Progress follow(Store& store, Scope scope) {
     const Position end = store.row.applied;
-    const auto is_behind = [&] { return at_.messages < end || at_.events < end; };
-    if (!is_behind() && at_.clears_after == kLastMessageId) {
+    const auto is_behind = [&] {
+      return at_.events < end || (scope == Scope::everything && at_.messages < end);
+    };
+    if (!is_behind() && !next_account_to_clear()) {
       return Progress::complete;
     }
     SQLite::Transaction transaction(*db_);
     for (step_bytes_ = 0; is_behind() && step_bytes_ < kBytesPerStep;) {
       at_.events < end ? follow_events(store) : follow_messages(store);
     }
-    const bool may_clear = !is_behind() && !store.accounts.has_deletions();
+    // After a failed commit the state can be older than the index, and show a deleted account as alive.
+    const bool may_clear = at_.events == end;
     if (may_clear) {
-      clear_some(store);
+      clear_deleted_account(store);
     }
-    sql_.change("INSERT OR REPLACE INTO progress VALUES (?, ?, ?, ?)", at_.whose, at_.messages, at_.events,
-                at_.clears_after);
+    sql_.change("INSERT OR REPLACE INTO progress (whose, messages, events) VALUES (?, ?, ?)", at_.whose,
+                at_.messages, at_.events);
+    shards_.save();
     transaction.commit();
     if (is_behind()) {
       return Progress::behind;
     }
-    return may_clear && at_.clears_after != kLastMessageId ? Progress::clearing_up : Progress::complete;
+    return may_clear && next_account_to_clear() ? Progress::clearing_up : Progress::complete;
+  }
+
+  // Updates the entries of those hits that have lost a file, and returns whether any entry changed. This
+  // covers deletions whose event is still to come, and the state formats before 4, which have no such event.
+  bool drop_deleted_file_names(Store& store, const std::vector<Hit>& hits) {
+    if (store.row.applied < at_.events) {
+      return false;  // a failed commit has taken the state back, and its texts may be outdated
+    }
+    SQLite::Transaction transaction(*db_);
+    bool has_changed = false;
+    for (const Hit& hit : hits) {
+      const SharedDetails& details = hit.message.details;
+      if (details && std::ranges::any_of(details->files, &chat::File::is_gone) &&
+          update(store, hit.message.id)) {
+        has_changed = true;
+      }
+    }
+    shards_.save();
+    transaction.commit();
+    return has_changed;
+  }
+
+  [[nodiscard]] bool needs_purge() const { return shards_.next_dirty({}).has_value(); }
+
+  bool purge_step() {
+    if (const auto first = shards_.next_dirty(purged_through_)) {
+      SQLite::Transaction transaction(*db_);
+      purged_through_ = shards_.purge(*first);
+      shards_.save();
+      transaction.commit();
+      truncate_wal();
+    }
+    const bool has_more = shards_.next_dirty(purged_through_).has_value();
+    if (!has_more) {
+      purged_through_ = {};
+    }
+    return has_more;
   }
 
   // Newest first, until `take` says that it has enough.
-  void each_match(const std::string& match, MessageId above, MessageId below, auto take) {
+  void each_match(const std::string& match, MessageId above, MessageId below,
+                  const std::function<bool(MessageId)>& take) {
     using Clock = std::chrono::steady_clock;
     Clock::time_point until = Clock::now() + kLongestSearch;
     const auto is_late = [](void* end) {
@@ -204,15 +287,17 @@ class SearchIndex::File {
     sqlite3_progress_handler(db_->getHandle(), kStepsBetweenLooks, is_late, &until);
     const std::shared_ptr<sqlite3> at_the_end(
         db_->getHandle(), [](sqlite3* db) { sqlite3_progress_handler(db, 0, nullptr, nullptr); });
-    for (Run run(matches_, match, above, below); run.step() && take(run.id<MessageId>(0));) {
-    }
+    shards_.each_match(match, above, below, take);
   }
 
  private:
   void follow_messages(Store& store) {
     const auto rows = store.messages.between(at_.messages, store.row.applied, kRowsPerFetch);
     for (const MessageRow& row : rows) {
-      add(store, row);
+      step_bytes_ += sizeof row + row.body.size();
+      if (const auto entry = search_entry_of(store, row)) {
+        shards_.append(*entry);
+      }
     }
     at_.messages = rows.size() < kRowsPerFetch ? store.row.applied : Position(rows.back().place.id.value());
   }
@@ -222,76 +307,93 @@ class SearchIndex::File {
     const auto records = store.events.between(from, store.row.applied, kRowsPerFetch);
     at_.events = records.size() < kRowsPerFetch ? store.row.applied : records.back().position;
     for (const EventRecord& record : records) {
-      if (const auto* const deleted = std::get_if<EventRecord::Deleted>(&record.what)) {
-        std::ranges::for_each(deleted->ids, [&](MessageId id) { erase_if_gone(store, id); });
-      } else if (const auto* const changed = std::get_if<EventRecord::OfMessage>(&record.what);
-                 changed != nullptr && changed->change <= MessageChange::retract && erase(changed->message)) {
-        if (const auto row = store.messages.find(changed->message)) {
-          add(store, *row);
-        }
-      }
+      follow_event(store, record);
       if (step_bytes_ += sizeof record; step_bytes_ >= kBytesPerStep) {
         at_.events = record.position;
         break;
       }
     }
-    if (store.audit.has_between(Action::deleted_account, from, at_.events)) {
-      at_.clears_after = {};
+    // An account without living peers is deleted without an event.
+    for (const AccountId account : store.audit.subjects_between(Action::deleted_account, from, at_.events)) {
+      note_deleted_account(account);
     }
   }
 
-  // No event tells which messages went with an account.
-  void clear_some(Store& store) {
-    const auto ids = sql_.all<MessageId>("SELECT rowid FROM said WHERE rowid > ? ORDER BY rowid LIMIT ?",
-                                         at_.clears_after, kRowsPerCheck);
-    std::ranges::for_each(ids, [&](MessageId id) { erase_if_gone(store, id); });
-    at_.clears_after = ids.size() < kRowsPerCheck ? kLastMessageId : ids.back();
+  void follow_event(Store& store, const EventRecord& record) {
+    if (const auto* const deleted = std::get_if<EventRecord::Deleted>(&record.what)) {
+      std::ranges::for_each(deleted->ids, [&](MessageId id) { erase_if_unreadable(store, id); });
+    } else if (std::holds_alternative<EventRecord::Gone>(record.what)) {
+      note_deleted_account(record.author);  // the first state format has no audit log
+    } else if (const auto* const changed = std::get_if<EventRecord::OfMessage>(&record.what);
+               changed != nullptr && changes_content(changed->change)) {
+      update(store, changed->message);
+    }
   }
 
-  void add(Store& store, const MessageRow& row) {
-    step_bytes_ += sizeof row + row.body.size();
-    std::string marks = mark('c', row.place.conversation) + ' ' + mark('s', row.sender);
-    if (row.place.lane != kLaneOfRoom) {
-      const Pair pair = store.conversations.members(row.place.conversation).value_or(Pair());
-      marks += ' ' + mark('p', pair.low) + ' ' + mark('p', pair.high);
-      if (!store.is_alive(recipient_in(pair, row.place.lane))) {
-        return;
-      }
-    }
-    const auto details = store.details.find(row.place.id);
-    if (details && details->is_retracted) {
+  void note_deleted_account(AccountId account) {
+    sql_.change("INSERT OR IGNORE INTO deleted_account VALUES (?, ?)", account, kLastMessageId);
+  }
+  std::optional<AccountToClear> next_account_to_clear() {
+    return sql_.first<AccountToClear>("SELECT account, below FROM deleted_account");
+  }
+
+  // No event lists the messages that disappear with an account. They are among its direct messages, which the
+  // index finds by their mark.
+  void clear_deleted_account(Store& store) {
+    const auto next = next_account_to_clear();
+    if (!next) {
       return;
     }
-    std::string words = words_of(row.body);
-    if (details) {  // every message with files has some
-      for (const chat::File& file : store.files.used_by(holder(row.place.id))) {
-        words += ' ' + words_of(file.label.name);
-      }
+    std::vector<MessageId> ids;
+    shards_.each_match(mark('p', next->account), {}, next->below, [&ids](MessageId id) {
+      ids.push_back(id);
+      return ids.size() < kRowsPerClear;
+    });
+    std::ranges::for_each(ids, [&](MessageId id) { erase_if_unreadable(store, id); });
+    if (ids.size() < kRowsPerClear) {
+      sql_.change("DELETE FROM deleted_account WHERE account = ?", next->account);
+    } else {
+      sql_.change("UPDATE deleted_account SET below = ? WHERE account = ?", ids.back(), next->account);
     }
-    sql_.change("INSERT INTO said (rowid, words, marks) VALUES (?, ?, ?)", row.place.id, words,
-                marks + pairs_in(each_of(words)));
   }
-  bool erase(MessageId id) {
+
+  // Makes the entry of a message agree with the state, if the index has an entry. Returns whether it changed.
+  bool update(Store& store, MessageId id) {
+    const auto indexed = shards_.words_of(id);
+    if (!indexed) {
+      return false;
+    }
+    step_bytes_ += sizeof(MessageRow) + indexed->size();
+    const auto row = store.messages.find(id);
+    const auto entry = row ? search_entry_of(store, *row) : std::nullopt;
+    if (entry && entry->words == *indexed) {
+      return false;
+    }
+    entry ? shards_.replace(*entry) : shards_.erase(id);
+    return true;
+  }
+
+  void erase_if_unreadable(Store& store, MessageId id) {
     step_bytes_ += sizeof(MessageRow);
-    return sql_.change("DELETE FROM said WHERE rowid = ?", id) > 0;
-  }
-  // A state that was taken back has not got there yet.
-  void erase_if_gone(Store& store, MessageId id) {
-    if (id.value() <= store.row.applied.value() && !store.messages.place(id)) {
-      erase(id);
+    if (const auto place = store.messages.place(id); !place || !is_readable(store, *place)) {
+      shards_.erase(id);
     }
   }
+
+  // Old frames of the WAL contain deleted words until the file is truncated.
+  void truncate_wal() { db_->exec("PRAGMA wal_checkpoint(TRUNCATE)"); }
 
   static constexpr StateFormat kAnyFormat = StateFormat::first;
   std::unique_ptr<SQLite::Database> db_;
   Statements sql_{*db_, kAnyFormat, kAnyFormat};
-  Prepared matches_{
-      *db_, "SELECT rowid FROM said WHERE said MATCH ? AND rowid > ? AND rowid < ? ORDER BY rowid DESC"};
+  SearchShards shards_;
   Followed at_;
   std::size_t step_bytes_ = 0;
+  MessageId purged_through_;  // by the current pass
 };
 
-SearchIndex::SearchIndex(std::string path) : path_(std::move(path)) {}
+SearchIndex::SearchIndex(std::string path, std::size_t shard_bytes)
+    : path_(std::move(path)), shard_bytes_(shard_bytes) {}
 SearchIndex::~SearchIndex() = default;
 
 bool SearchIndex::has_file() const { return path_.empty() || ::access(path_.c_str(), F_OK) == 0; }
@@ -305,19 +407,10 @@ void SearchIndex::discard() {
 }
 
 template <class T>
-base::Result<T> SearchIndex::with_file(Reader& state, auto work) {
-  Store& store = state.state_->store;
+base::Result<T> SearchIndex::catching_errors(auto work) {
   StateError error;
   try {
-    if (!file_ && has_file()) {
-      file_ = std::make_unique<File>(path_);
-    }
-    if (!file_ || !has_file() || !file_->begin_with(store.row)) {
-      discard();
-      file_ = std::make_unique<File>(path_);
-      file_->begin_with(store.row);
-    }
-    return work(store);
+    return work();
   } catch (const SQLite::Exception& thrown) {
     error = describe(thrown).error;
     const int code = thrown.getErrorCode() & 0xff;
@@ -329,52 +422,84 @@ base::Result<T> SearchIndex::with_file(Reader& state, auto work) {
                                                                                                : discard();
   } catch (const StateFailure& thrown) {
     error = thrown.error;
+    file_.reset();  // its list of shards may describe a transaction that was rolled back
   }
   return std::unexpected(
       base::refused(base::Code::unavailable, "SEARCH_FAILED", "This node cannot search now: " + error.what));
 }
 
-base::Result<SearchIndex::Progress> SearchIndex::follow(Reader& state) {
-  return with_file<Progress>(state, [this](Store& store) { return file_->follow(store); });
+template <class T>
+base::Result<T> SearchIndex::with_file(Reader& state, auto work) {
+  return catching_errors<T>([&]() -> base::Result<T> {
+    Store& store = state.state_->store;
+    if (!file_ && has_file()) {
+      file_ = std::make_unique<File>(path_, shard_bytes_);
+    }
+    if (!file_ || !has_file() || !file_->begin_with(store.row)) {
+      discard();
+      file_ = std::make_unique<File>(path_, shard_bytes_);
+      file_->begin_with(store.row);
+    }
+    return work(store);
+  });
+}
+
+base::Result<SearchIndex::Progress> SearchIndex::follow(Reader& state, Scope scope) {
+  return with_file<Progress>(state, [this, scope](Store& store) { return file_->follow(store, scope); });
+}
+
+bool SearchIndex::needs_purge() const { return file_ && file_->needs_purge(); }
+
+base::Result<bool> SearchIndex::purge_step() {
+  return catching_errors<bool>([this] { return file_ && file_->purge_step(); });
 }
 
 base::Result<Page<Hit>> SearchIndex::find(Reader& state, AccountId caller, const SearchQuery& query,
                                           const PageRequest& page) {
-  return with_file<Page<Hit>>(state, [&](Store& store) -> base::Result<Page<Hit>> {
-    const auto match = match_of(store, caller, query);
-    const PageScope scope = state.state_->scope("search p" + std::to_string(caller.value()));
-    const auto last = last_of_page(scope, page.page_token);
-    if (!match || !last) {
-      return std::unexpected(match ? bad_page_token() : match.error());
-    }
-    const MessageId above = query.since_unix_ms ? last_before(store, *query.since_unix_ms) : MessageId();
-    MessageId below =
-        query.before_unix_ms ? last_before(store, *query.before_unix_ms).next() : kLastMessageId;
-    below = *last == 0 ? below : std::min(below, MessageId(*last));
-    const std::int32_t wanted = page.page_size <= 0 ? kMaxHits : std::min(page.page_size, kMaxHits);
-    Page<Hit> hits;
-    // Moves `below` down. Whether more may match.
-    const auto look = [&](const std::string& words, std::size_t max_rows) {
-      bool has_more = false;
-      file_->each_match(words, above, below, [&](MessageId id) {
-        const auto row = store.messages.find(id);
-        const bool is_hit = row && sees(store, caller, row->place);
-        has_more = max_rows-- == 0 || (is_hit && std::ssize(hits.items) == wanted);
-        if (is_hit && !has_more) {
-          hits.items.push_back({to_message(store, *row, caller), neighbour(store, caller, row->place, true),
-                                neighbour(store, caller, row->place, false)});
-        }
-        below = id.next();
-        return !has_more;
-      });
-      return has_more;
-    };
-    // Only the exact one ends a page: a token would tell of matches in others' messages.
-    if ((match->glance.empty() || look(match->glance, kRowsOfGlance)) && look(match->exact, kRowsPerCheck)) {
-      hits.next_page_token = token_after(scope, below.value());
+  return with_file<Page<Hit>>(state, [&](Store& store) {
+    auto hits = find_indexed(state, caller, query, page);
+    while (hits && file_->drop_deleted_file_names(store, hits->items)) {
+      hits = find_indexed(state, caller, query, page);
     }
     return hits;
   });
+}
+
+base::Result<Page<Hit>> SearchIndex::find_indexed(Reader& state, AccountId caller, const SearchQuery& query,
+                                                  const PageRequest& page) {
+  Store& store = state.state_->store;
+  const auto match = match_of(store, caller, query);
+  const PageScope scope = state.state_->scope("search p" + std::to_string(caller.value()));
+  const auto last = last_of_page(scope, page.page_token);
+  if (!match || !last) {
+    return std::unexpected(match ? bad_page_token() : match.error());
+  }
+  const MessageId above = query.since_unix_ms ? last_before(store, *query.since_unix_ms) : MessageId();
+  MessageId below = query.before_unix_ms ? last_before(store, *query.before_unix_ms).next() : kLastMessageId;
+  below = *last == 0 ? below : std::min(below, MessageId(*last));
+  const std::int32_t wanted = page.page_size <= 0 ? kMaxHits : std::min(page.page_size, kMaxHits);
+  Page<Hit> hits;
+  // Moves `below` down. Whether more may match.
+  const auto look = [&](const std::string& words, std::size_t max_rows) {
+    bool has_more = false;
+    file_->each_match(words, above, below, [&](MessageId id) {
+      const auto row = store.messages.find(id);
+      const bool is_hit = row && sees(store, caller, row->place);
+      has_more = max_rows-- == 0 || (is_hit && std::ssize(hits.items) == wanted);
+      if (is_hit && !has_more) {
+        hits.items.push_back({to_message(store, *row, caller), neighbour(store, caller, row->place, true),
+                              neighbour(store, caller, row->place, false)});
+      }
+      below = id.next();
+      return !has_more;
+    });
+    return has_more;
+  };
+  // Only the exact one ends a page: a token would tell of matches in others' messages.
+  if ((match->glance.empty() || look(match->glance, kRowsOfGlance)) && look(match->exact, kRowsPerCheck)) {
+    hits.next_page_token = token_after(scope, below.value());
+  }
+  return hits;
 }
 
 }  // namespace parley::chat

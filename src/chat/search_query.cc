@@ -7,6 +7,7 @@
 #include "base/limits.h"
 #include "chat/folding.h"
 #include "chat/names.h"
+#include "chat/search_words.h"
 
 namespace parley::chat {
 namespace {
@@ -75,7 +76,7 @@ base::Result<SearchQuery> parse_search(std::string_view typed, std::int32_t utc_
     std::string term = take_term(rest);
     const bool is_day = head == "before:" || head == "after:";
     if (!is_day && head != "from:" && head != "in:") {
-      if (std::string words = words_of(term); !words.empty()) {
+      if (std::string words = search_words(term); !words.empty()) {
         const bool is_long = words.size() - (words.rfind(' ') + 1) >= kShortestBeginningBytes;
         query.phrases.push_back({std::move(words), is_long && term.ends_with('*')});
       }

@@ -13,7 +13,7 @@ namespace parley::chat {
 
 struct SearchQuery {
   struct Phrase {
-    std::string words;  // words_of(): nothing that FTS5 would obey
+    std::string words;  // search_words(): nothing that FTS5 would obey
     bool is_beginning = false;
     bool operator==(const Phrase&) const = default;
   };

@@ -5,11 +5,10 @@
 
 #include "base/limits.h"
 #include "chat/bytes.h"
+#include "chat/message_content.h"
 
 namespace parley::chat {
 namespace {
-
-constexpr std::size_t kQuoteBytes = 200;
 
 Pair parties_of(Store& store, const MessagePlace& place) {
   const auto pair = store.conversations.members(place.conversation);
@@ -192,11 +191,7 @@ Quote quote_of(Store& store, MessageId id) {
                !store.is_alive(recipient_in(parties_of(store, row->place), row->place.lane)))) {
     return {.id = id};
   }
-  std::size_t end = std::min(row->body.size(), kQuoteBytes);
-  while (end > 0 && (static_cast<unsigned char>(row->body[end]) & 0xc0U) == 0x80U) {  // inside a character
-    --end;
-  }
-  return {id, row->sender, store.name_of(row->sender), row->body.substr(0, end), row->sent_at_unix_ms};
+  return {id, row->sender, store.name_of(row->sender), quote_text(row->body), row->sent_at_unix_ms};
 }
 
 Profile profile_of(Store& store, AccountId account) {

@@ -20,6 +20,7 @@
 #include "chat/names.h"
 #include "chat/page_token.h"
 #include "chat/search_query.h"
+#include "chat/search_words.h"
 #include "chat/state_inspection.h"
 #include "chat/validate.h"
 #include "gateway/client_address.h"
@@ -237,7 +238,7 @@ void text(std::string_view bytes) {
   std::ignore = chat::parse_search(bytes, INT32_MIN);
   std::ignore = chat::check_emoji(bytes);
   std::ignore = chat::mentions_in(bytes);
-  base::ensure(!chat::words_of(bytes).contains('"'), "words stay inside their quotes");
+  base::ensure(!chat::search_words(bytes).contains('"'), "words stay inside their quotes");
   const auto file = chat::check_file_name(bytes);
   base::ensure(
       !file || chat::well_formed(chat::CreateFile{{.id = {{1}}}, {chat::AccountId(1), {{1}}}, {*file}}),

@@ -1,0 +1,58 @@
+// Private to chat: UTF-8 text as a sequence of Unicode code points.
+#pragma once
+
+#include <utf8proc.h>
+
+#include <algorithm>
+#include <array>
+#include <initializer_list>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+namespace parley::chat {
+
+using Char = utf8proc_int32_t;
+using Chars = std::vector<Char>;
+
+// Options of chars_of(): compatibility decomposition (NFKD) and case folding, without invisible characters.
+inline constexpr unsigned kFolded =
+    UTF8PROC_DECOMPOSE | UTF8PROC_COMPAT | UTF8PROC_CASEFOLD | UTF8PROC_IGNORE;
+
+// Returns no characters if `text` is not valid UTF-8.
+[[nodiscard]] inline Chars chars_of(std::string_view text, unsigned options = 0) {
+  Chars chars(text.size());
+  for (bool has_fitted = false; !has_fitted;) {
+    // NOLINTNEXTLINE(clang-analyzer-optin.core.EnumCastOutOfRange): a set of flags
+    const auto how = static_cast<utf8proc_option_t>(options);
+    const auto count = utf8proc_decompose(reinterpret_cast<const utf8proc_uint8_t*>(text.data()),
+                                          std::ssize(text), chars.data(), std::ssize(chars), how);
+    has_fitted = count <= std::ssize(chars);
+    chars.resize(count < 0 ? 0 : static_cast<std::size_t>(count));
+  }
+  return chars;
+}
+
+inline void append_char(std::string& out, Char c) {
+  std::array<utf8proc_uint8_t, 4> bytes{};
+  out.append(bytes.begin(), bytes.begin() + utf8proc_encode_char(c, bytes.data()));
+}
+
+// Appends a space, unless `out` is empty or already ends with a space.
+inline void end_word(std::string& out) {
+  if (!out.empty() && out.back() != ' ') {
+    out.push_back(' ');
+  }
+}
+
+// Each range includes both of its ends.
+[[nodiscard]] inline bool is_within(Char c, std::initializer_list<std::pair<Char, Char>> ranges) {
+  return std::ranges::any_of(ranges, [c](auto range) { return c >= range.first && c <= range.second; });
+}
+
+[[nodiscard]] inline bool is_pictograph(Char c) {
+  return utf8proc_category(c) == UTF8PROC_CATEGORY_SO || is_within(c, {{0x1f000, 0x1faff}});
+}
+
+}  // namespace parley::chat
