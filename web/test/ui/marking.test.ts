@@ -1,8 +1,11 @@
 // Mentions, marked words, and the addresses of rooms.
+import { readFileSync } from 'node:fs';
+
 import { expect, test } from 'vitest';
 
 import { splitAtMentions, splitAtSought, typedMention } from '../../src/ui/lib/marking';
 import { fragmentOf, placeOf } from '../../src/ui/lib/place';
+import { searchWords } from '../../src/ui/lib/search_words';
 
 test('only who was mentioned is marked, and no address is taken for a mention', () => {
   expect(splitAtMentions('Ask @Ann. Not @anna, x@ann or /@ann', ['ann'])).toEqual(['Ask ', '@Ann', '. Not @anna, x@ann or /@ann']);
@@ -13,6 +16,24 @@ test('words are marked whatever their accents, filters are not, and a long text 
   expect(splitAtSought('Café cafes: ann plans a room', 'CAFE plan* from:ann in:"a room"').join('|')).toBe('|Café| cafes: ann |plans| a room');
   expect(splitAtSought('去北京', '京')).toEqual(['去北', '京', '']);
   expect(splitAtSought(`${'hay '.repeat(500)}needle`, 'needle')).toEqual([`…${'hay '.repeat(20)}`, 'needle', '']);
+});
+
+test('the app splits a text into the same words as the node', () => {
+  const examples = readFileSync(new URL('../../../tests/chat/search_words.tsv', import.meta.url), 'utf8').split('\n').filter((line) => line.includes('\t'));
+  expect(examples.length).toBeGreaterThan(10);
+  for (const [text = '', words] of examples.map((line) => line.split('\t'))) expect(searchWords(text).map(({ word }) => word).join(' ')).toBe(words);
+});
+
+test.each([
+  ['Parley™ rocks', 'parley', '|Parley|™ rocks'],
+  ['یک کتاب', 'كتاب', 'یک |کتاب|'],
+  ['غرفة ١٢٣', '123', 'غرفة |١٢٣|'],
+  ['나의 회의는', '회의', '나의 |회의|는'],
+  ['バスとハス', 'ハ', 'バスと|ハ|ス'],
+  ['C, C# and C++', 'c++', 'C, C# and |C++|'],
+  ['next to next year', '"next year" year', 'next to |next year|'],
+])('in %s, the query %s highlights what the node matched', (text, query, marked) => {
+  expect(splitAtSought(text, query).join('|')).toBe(marked);
 });
 
 test("a room's address holds any name", () => {

@@ -1,12 +1,10 @@
 // Parts of a text that stand out: mentions, and what was searched for. Split texts have them at their odd places.
-import { inLatinLetters } from '../../model/names';
+import { searchWords } from './search_words';
 
 const kMention = /(?<![\w./-])@([\w.-]+)/gu;     // as the server finds them
 const kTypedMention = /(?<![\w./-])@([\p{L}\p{M}\d._-]*)$/u;
 const kFilter = /(?<!\S)(?:from|in|before|after): *(?:["“„«][^"“”»]*["“”»]?|\S*)/giu;
-// Scripts without blanks are found letter by letter.
-const kUnspaced = String.raw`[\p{sc=Han}\p{sc=Hiragana}\p{sc=Katakana}\p{sc=Thai}]`;
-const kWord = new RegExp(String.raw`${kUnspaced}\p{M}*|(?:(?!${kUnspaced})[\p{L}\p{M}\p{N}])+`, 'gu');
+const kTerm = /(?:["“”„«»][^"“”„«»]*["“”„«»]?|[^\s"“”„«»])+/gu;     // spaces count only outside of quotation marks
 const kLeadChars = 80;
 const kExcerptChars = 400;
 
@@ -30,17 +28,30 @@ export function splitAtMentions(text: string, names: readonly string[]): string[
 // What stands between an @ and the cursor.
 export const typedMention = (beforeCursor: string): string | undefined => kTypedMention.exec(beforeCursor)?.[1];
 
+// Splits `text` at the places where the words of one of the query's terms follow each other.
+function splitAtTerms(text: string, query: string): string[] {
+  const words = searchWords(text);
+  const phrases = Array.from(query.replace(kFilter, ' ').matchAll(kTerm), ([term]) => ({ sought: searchWords(term), isPrefix: /\*["“”„«»]?$/u.test(term) }));
+  const parts: string[] = [];
+  let taken = 0;
+  words.forEach(({ start }, at) => {
+    const matching = phrases.filter(({ sought, isPrefix }) => sought.length > 0 && sought.every(({ word }, offset) => {
+      const found = words[at + offset]?.word;
+      return isPrefix && offset === sought.length - 1 ? found?.startsWith(word) : found === word;
+    }));
+    const end = Math.max(0, ...matching.map(({ sought }) => words[at + sought.length - 1]?.end ?? 0));
+    if (end <= taken) return;
+    parts.push(text.slice(taken, start), text.slice(Math.max(taken, start), end));
+    taken = end;
+  });
+  return [...parts, text.slice(taken)];
+}
+
 // Of a long text only the part around the first.
 export function splitAtSought(text: string, query: string): string[] {
-  const terms = query.replace(kFilter, ' ');
-  const sought = [...terms.matchAll(kWord)].map((match) => ({ word: inLatinLetters(match[0]), begins: terms[match.index + match[0].length] === '*' }));
-  const marked = (found: string): number => {
-    const letters = inLatinLetters(found);
-    return sought.some(({ word, begins }) => (begins ? letters.startsWith(word) : letters === word)) ? found.length : 0;
-  };
-  const [lead = '', first] = split(text, kWord, marked);
+  const [lead = '', first] = splitAtTerms(text, query);
   const letters = Array.from(text);
   const from = first === undefined || letters.length <= kExcerptChars ? 0 : Math.max(0, Array.from(lead).length - kLeadChars);
   const to = from + kExcerptChars;
-  return split(`${from > 0 ? '…' : ''}${letters.slice(from, to).join('')}${to < letters.length ? '…' : ''}`, kWord, marked);
+  return splitAtTerms(`${from > 0 ? '…' : ''}${letters.slice(from, to).join('')}${to < letters.length ? '…' : ''}`, query);
 }
