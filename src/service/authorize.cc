@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <array>
 #include <cctype>
+#include <chrono>
 #include <utility>
 
 #include "chat/errors.h"
@@ -61,6 +62,39 @@ struct SessionLook : std::enable_shared_from_this<SessionLook> {
     return is_last;
   }
 };
+
+std::shared_ptr<SessionLook> make_look(const chat::SessionHash& session, node::Deadline deadline,
+                                       SessionQuery query,
+                                       std::move_only_function<void(base::Error)> refuse) {
+  auto look = std::make_shared<SessionLook>();
+  look->session = session;
+  look->deadline = deadline;
+  look->query = std::move(query);
+  look->refuse = std::move(refuse);
+  return look;
+}
+
+// `permit`, if given, covers the first look only. Second looks share one read, which has its own limit.
+void begin_look(Service::State& service, const std::shared_ptr<SessionLook>& look, bool stale,
+                const std::shared_ptr<ReadThrottle::Permit>& permit) {
+  // The query and `refuse` hold what keeps the state alive until one of them has been called.
+  auto on_read = [&service, look, stale, permit](base::Result<chat::Reader*> reader,
+                                                 const node::AsOf& as_of) {
+    const bool has_reader = reader.has_value();
+    const auto began = std::chrono::steady_clock::now();
+    if (!look->look(service, std::move(reader), as_of, !stale)) {
+      service.barrier->read(
+          look->deadline, [&service, look](base::Result<chat::Reader*> later, const node::AsOf& as_of_later) {
+            (void)look->look(service, std::move(later), as_of_later, true);
+          });
+    }
+    if (permit) {
+      permit->release(given(has_reader, std::chrono::steady_clock::now() - began));
+    }
+  };
+  service.node.read(stale ? node::ReadMode::stale : node::ReadMode::linearizable, look->deadline,
+                    std::move(on_read));
+}
 
 // A session that this node does not know (yet): rule 5.
 void look_up_writer(const CallBasePtr& call, const chat::SessionHash& session, WriterFound found) {
@@ -144,23 +178,7 @@ base::Result<chat::SessionHash> session_of(const node::ChatNode& node, const std
 
 void with_session(Service::State& service, const chat::SessionHash& session, node::Deadline deadline,
                   bool stale, SessionQuery query, std::move_only_function<void(base::Error)> refuse) {
-  auto look = std::make_shared<SessionLook>();
-  look->session = session;
-  look->deadline = deadline;
-  look->query = std::move(query);
-  look->refuse = std::move(refuse);
-  const auto mode = stale ? node::ReadMode::stale : node::ReadMode::linearizable;
-  // The query and `refuse` hold what keeps the state alive until one of them has been called.
-  service.node.read(
-      mode, deadline, [&service, look, stale](base::Result<chat::Reader*> reader, const node::AsOf& as_of) {
-        if (look->look(service, std::move(reader), as_of, !stale)) {
-          return;
-        }
-        service.barrier->read(look->deadline, [&service, look](base::Result<chat::Reader*> later,
-                                                               const node::AsOf& as_of_later) {
-          (void)look->look(service, std::move(later), as_of_later, true);
-        });
-      });
+  begin_look(service, make_look(session, deadline, std::move(query), std::move(refuse)), stale, nullptr);
 }
 
 void read_as_session(const CallBasePtr& call, bool stale, SessionQuery query) {
@@ -169,8 +187,16 @@ void read_as_session(const CallBasePtr& call, bool stale, SessionQuery query) {
     call->fail(std::move(session).error());
     return;
   }
-  with_session(call->service(), *session, call->deadline(), stale, std::move(query),
-               [call](base::Error error) { call->fail(std::move(error)); });
+  call->service().recent_callers.record(*session);
+  auto start = [call, session = *session, stale,
+                query = std::move(query)](const std::shared_ptr<ReadThrottle::Permit>& permit) mutable {
+    const auto look = make_look(session, call->deadline(), std::move(query),
+                                [call](base::Error error) { call->fail(std::move(error)); });
+    begin_look(call->service(), look, stale, permit);
+  };
+  if (!call->service().read_throttle->admit({*session, stale}, std::move(start))) {
+    call->fail(overloaded());
+  }
 }
 
 void read_as_anybody(const CallBasePtr& call, bool stale, Query query) {
@@ -250,6 +276,7 @@ void write_as_session(const CallBasePtr& call, MakeCommand make, WriteAnswer ans
     call->fail(session.error());
     return;
   }
+  call->service().recent_callers.record(*session);
   // Most writes: nothing is put aside for them.
   if (const auto account = call->service().sessions.find(*session)) {
     write_command(call, make({*account, *session}), std::move(answer));

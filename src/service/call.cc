@@ -62,6 +62,11 @@ base::Result<void> parse(std::string_view bytes, google::protobuf::Message& into
     return std::unexpected(base::request_too_large(bytes.size()));
   }
   if (into.ParseFromArray(bytes.data(), static_cast<int>(bytes.size()))) {
+    // Freeing very many unknown fields takes milliseconds, and the call may end on the network thread.
+    constexpr std::size_t kLargeRequestBytes = 4'096;
+    if (bytes.size() > kLargeRequestBytes) {
+      into.DiscardUnknownFields();
+    }
     return {};
   }
   const auto& type = *into.GetDescriptor();

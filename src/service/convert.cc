@@ -73,11 +73,23 @@ void put_details(const chat::MessageDetails& details, chat::AccountId viewer, v1
 }
 
 // An event is shared by members who may read from different places on.
+bool hides_quote(const chat::Event& event, const chat::Message& message, chat::AccountId viewer) {
+  return event.room && message.details && !message.details->reply_to.id.is_none() &&
+         message.details->reply_to.id <= find_listener(event.room, viewer)->reads_after;
+}
+
+bool is_personal_message(const chat::Event& event, const chat::Message& message, chat::AccountId viewer) {
+  const auto has_reacted = [viewer](const chat::Reaction& reaction) {
+    return std::ranges::find(reaction.accounts, viewer) != reaction.accounts.end();
+  };
+  return viewer == message.sender || hides_quote(event, message, viewer) ||
+         (message.details && std::ranges::any_of(message.details->reactions, has_reacted));
+}
+
 void put_message_of(const chat::Event& event, const chat::Message& message, chat::AccountId viewer,
                     v1::Message& out) {
   service::convert(message, viewer, out);
-  if (event.room && out.details().has_reply_to() &&
-      message.details->reply_to.id <= find_listener(event.room, viewer)->reads_after) {
+  if (hides_quote(event, message, viewer)) {
     out.mutable_details()->clear_reply_to();
     put_quote({.id = message.details->reply_to.id}, *out.mutable_details()->mutable_reply_to());
   }
@@ -199,6 +211,19 @@ void convert(const node::AsOf& as_of, v1::AsOf& out) {
   out.set_cluster_id(base::to_string(as_of.cluster_id));
 }
 
+bool has_personal_view(const chat::Event& event, chat::AccountId viewer) {
+  if (viewer == event.author) {
+    return true;
+  }
+  if (const auto* sent = std::get_if<chat::MessageSent>(&event.what)) {
+    return is_personal_message(event, sent->message, viewer);
+  }
+  const auto* changed = std::get_if<chat::MessageChanged>(&event.what);
+  return changed != nullptr && is_personal_message(event, changed->message, viewer);
+}
+
+// Whatever depends on `viewer` here must also be in has_personal_view(), or viewers would get each other's
+// view.
 void convert(const chat::Event& event, chat::AccountId viewer, v1::WatchResponse& out) {
   out.set_position(event.position.value());
   if (viewer == event.author) {

@@ -25,6 +25,8 @@ void convert(const chat::RoomView& view, v1::Room& out);
 void convert(const node::AsOf& as_of, v1::AsOf& out);
 void convert(const base::Error& error, v1::ErrorInfo& out);
 void convert(const chat::Event& event, chat::AccountId viewer, v1::WatchResponse& out);
+// Returns false if `viewer` sees `event` exactly as every other such viewer does.
+[[nodiscard]] bool has_personal_view(const chat::Event& event, chat::AccountId viewer);
 void convert(const node::NodeStatus& status, v1::GetStatusResponse& out);  // all but `version`
 
 }  // namespace parley::service

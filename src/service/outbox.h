@@ -23,25 +23,36 @@ class Outbox : public ReplyStream {
   Outbox(std::size_t max_messages, std::size_t max_size_bytes, std::function<void()> wake)
       : max_messages_(max_messages), max_size_bytes_(max_size_bytes), wake_(std::move(wake)) {}
 
-  void use_budget(std::shared_ptr<AnswerBudget> budget) override {
-    const std::scoped_lock lock(mutex_);
-    budget_ = std::move(budget);
-  }
+  // With an encoder, send() turns each message into its bytes for the wire, on the thread that calls send().
+  // Several streams may share those bytes, so the encoder charges them to the budget, and each outbox charges
+  // only its own overhead. Must be called before the first send().
+  using Encoded = std::shared_ptr<const std::string>;
+  using Encoder = std::function<Encoded(std::string message, AnswerBudget* budget)>;
+  void use_encoder(Encoder encoder) { encoder_ = std::move(encoder); }
+
+  // Must be called before the first send().
+  void use_budget(std::shared_ptr<AnswerBudget> budget) override { budget_ = std::move(budget); }
 
   [[nodiscard]] bool send(std::string message) override {
+    const std::size_t size_bytes = message.size();
+    Encoded encoded = encoder_ ? encoder_(std::exchange(message, {}), budget_.get()) : nullptr;
+    const std::size_t shared_bytes = encoded ? encoded->size() : 0;
     {
       const std::scoped_lock lock(mutex_);
       if (closed_ || end_ || messages_.size() >= max_messages_ ||
-          size_bytes_ + message.size() > max_size_bytes_) {
+          size_bytes_ + size_bytes > max_size_bytes_) {
         return false;
       }
-      auto charge = budget_ ? budget_->charge_queued(message.size(), charged_bytes_) : AnswerCharge();
+      auto charge =
+          budget_ ? budget_->charge_queued(message.size(), held_bytes_ + shared_bytes) : AnswerCharge();
       if (!charge) {
         return false;
       }
-      size_bytes_ += message.size();
-      charged_bytes_ += charge->bytes();
-      messages_.emplace_back(std::move(message), *std::move(charge));
+      const std::size_t held_bytes = charge->bytes() + shared_bytes;
+      size_bytes_ += size_bytes;
+      held_bytes_ += held_bytes;
+      messages_.push_back(
+          {{std::move(message), *std::move(charge)}, std::move(encoded), size_bytes, held_bytes});
     }
     wake_once();
     return true;
@@ -81,6 +92,7 @@ class Outbox : public ReplyStream {
   // What to do next. Nothing of both: wait for the next wake-up.
   struct Next {
     std::optional<Answer> message;  // its charge is kept until it is written
+    Encoded encoded;                // with an encoder, this replaces the message's bytes
     bool more = false;
     bool is_ending = false;  // nothing more is put in
     std::optional<base::Error> end;
@@ -90,10 +102,12 @@ class Outbox : public ReplyStream {
     Next next;
     next.is_ending = end_.has_value();
     if (!messages_.empty()) {
-      next.message = std::move(messages_.front());
+      Queued& first = messages_.front();
+      next.message = std::move(first.message);
+      next.encoded = std::move(first.encoded);
+      size_bytes_ -= first.size_bytes;
+      held_bytes_ -= first.held_bytes;
       messages_.pop_front();
-      size_bytes_ -= next.message->bytes.size();
-      charged_bytes_ -= next.message->charge.bytes();
       next.more = !messages_.empty();
     } else {
       next.end = end_;
@@ -125,10 +139,17 @@ class Outbox : public ReplyStream {
   }
 
  private:
+  struct Queued {
+    Answer message;
+    Encoded encoded;
+    std::size_t size_bytes = 0;  // before encoding
+    std::size_t held_bytes = 0;  // of memory, including the shared bytes
+  };
+
   void clear() {
     messages_.clear();
     size_bytes_ = 0;
-    charged_bytes_ = 0;
+    held_bytes_ = 0;
   }
 
   void wake_once() {
@@ -145,11 +166,12 @@ class Outbox : public ReplyStream {
   const std::size_t max_messages_;
   const std::size_t max_size_bytes_;
   const std::function<void()> wake_;
-  std::mutex mutex_;
+  Encoder encoder_;
   std::shared_ptr<AnswerBudget> budget_;
-  std::list<Answer> messages_;  // a deque takes 600 bytes even while it is empty, and most are
+  std::mutex mutex_;
+  std::list<Queued> messages_;  // a deque takes 600 bytes even while it is empty, and most are
   std::size_t size_bytes_ = 0;
-  std::size_t charged_bytes_ = 0;
+  std::size_t held_bytes_ = 0;
   std::optional<base::Error> end_;
   bool wake_is_posted_ = false;
   bool closed_ = false;

@@ -1,7 +1,9 @@
-// SendMessages: each message is a write of its own, with its own place in the log and its own answer. They
-// are proposed together, and whichever is answered last answers the call.
+// SendMessages: each message is a write of its own, with its own place in the log and its own answer. The log
+// is first come, first served, so while other sessions are active the messages are proposed in groups, one
+// group after the other. Otherwise they are proposed together.
 #include <algorithm>
 #include <atomic>
+#include <chrono>
 #include <memory>
 #include <optional>
 #include <utility>
@@ -25,10 +27,7 @@ using WriteResult = base::Result<chat::CommandResult>;
 
 struct Sending {
   Sending(SendManyCall its_call, std::vector<chat::SendMessage> its_messages)
-      : call(std::move(its_call)),
-        messages(std::move(its_messages)),
-        results(messages.size()),
-        unanswered(messages.size()) {}
+      : call(std::move(its_call)), messages(std::move(its_messages)), results(messages.size()) {}
 
   [[nodiscard]] chat::Command command(std::size_t at, const chat::Authority& author) const {
     chat::SendMessage message = messages[at];
@@ -39,7 +38,9 @@ struct Sending {
   SendManyCall call;
   std::vector<chat::SendMessage> messages;  // without their author
   std::vector<WriteResult> results;         // each written by who answers it
-  std::atomic<std::size_t> unanswered;
+  std::atomic<std::size_t> unanswered{0};   // of the current group
+  // After this time the rest is proposed together, so that a slow disk or network still meets the deadline.
+  node::Deadline in_groups_until;
 };
 using SendingPtr = std::shared_ptr<Sending>;
 
@@ -87,17 +88,46 @@ void answer(const Sending& sending) {
   call->succeed();
 }
 
-void send_all(const SendingPtr& sending, const chat::Authority& author) {
-  sending->call->note_proposed();
-  for (std::size_t at = 0; at < sending->messages.size(); ++at) {
-    sending->call->node().write(sending->command(at, author), sending->call->deadline(),
-                                [sending, at](WriteResult result) {
-                                  sending->results[at] = std::move(result);
-                                  if (--sending->unanswered == 0) {
-                                    sending->call->post([sending] { answer(*sending); });
-                                  }
-                                });
+// Returns the end of the group that begins at `first`.
+std::size_t end_of_group(const Sending& sending, std::size_t first) {
+  constexpr std::size_t kGroupMessages = 64;
+  constexpr std::size_t kGroupBytes = 64UL * 1024;
+  if (std::chrono::steady_clock::now() >= sending.in_groups_until) {
+    return sending.messages.size();
   }
+  const std::size_t limit = std::min(first + kGroupMessages, sending.messages.size());
+  std::size_t end = first;
+  for (std::size_t size_bytes = 0; end < limit && size_bytes < kGroupBytes; ++end) {
+    size_bytes += sending.messages[end].body.size();
+  }
+  return end;
+}
+
+void send_group(const SendingPtr& sending, const chat::Authority& author, std::size_t first) {
+  const std::size_t end = end_of_group(*sending, first);
+  sending->unanswered = end - first;
+  for (std::size_t at = first; at < end; ++at) {
+    auto on_result = [sending, author, at, end](WriteResult result) {
+      sending->results[at] = std::move(result);
+      if (--sending->unanswered == 0) {
+        sending->call->post([sending, author, end] {
+          end == sending->messages.size() ? answer(*sending) : send_group(sending, author, end);
+        });
+      }
+    };
+    sending->call->node().write(sending->command(at, author), sending->call->deadline(),
+                                std::move(on_result));
+  }
+}
+
+void send_all(const SendingPtr& sending, const chat::Authority& author) {
+  CallBase& call = *sending->call;
+  if (call.service().recent_callers.has_other_than(author.session)) {
+    const auto now = std::chrono::steady_clock::now();
+    sending->in_groups_until = now + (call.deadline() - now) / 4;
+  }
+  call.note_proposed();
+  send_group(sending, author, 0);
 }
 
 // The session has ended, and what it sent before is remembered.

@@ -11,7 +11,10 @@
 #include "node/chat_node.h"
 #include "service/answer.h"
 #include "service/barrier_reads.h"
+#include "service/event_views.h"
 #include "service/password_pool.h"
+#include "service/read_throttle.h"
+#include "service/recent_callers.h"
 #include "service/service.h"
 #include "service/session_cache.h"
 #include "service/session_use.h"
@@ -41,6 +44,9 @@ struct Service::State {
   SessionCache sessions;
   const std::shared_ptr<SessionUse> use;
   StatusTicker ticker;
+  EventViews event_views;
+  RecentCallers recent_callers;
+  const std::shared_ptr<ReadThrottle> read_throttle = std::make_shared<ReadThrottle>();
 
   std::atomic<std::size_t> calls_in_flight{0};
   std::atomic<std::size_t> request_bytes_in_flight{0};

@@ -31,9 +31,8 @@ class WatchFeed : public node::WatchSink {
         !(wants_all_ || is_of_first_kinds(*event))) {
       return true;
     }
-    v1::WatchResponse response;
-    convert(*event, account_, response);
-    return send(response);
+    const auto stream = stream_.lock();
+    return stream && stream->send(stream->service().event_views.serialize(event, account_));
   }
 
   [[nodiscard]] bool on_heartbeat(base::Position position, const node::AsOf& as_of, bool writable) override {

@@ -50,6 +50,40 @@ TEST_F(SendMany, EachHasItsPlaceInTheirOrder) {
   EXPECT_THAT(received(), ElementsAre("one", "two", "three"));
 }
 
+// Records how many writes the node has seen whenever a group of messages has been decided.
+class GroupRecorder : public service::Executor {
+ public:
+  explicit GroupRecorder(const LocalNode& node) : node_(node), writes_before_(node.writes()) {}
+  void post(std::move_only_function<void()> task) override {
+    writes.push_back(node_.writes() - writes_before_);
+    task();
+  }
+  std::vector<std::uint64_t> writes;
+
+ private:
+  const LocalNode& node_;
+  const std::uint64_t writes_before_;
+};
+
+TEST_F(SendMany, ALargeCallGoesInGroupsWhileAnotherSessionIsActive) {
+  for (int i = 0; i < 150; ++i) {
+    add("bob", "a line of an import");
+  }
+  const auto groups_after_a_send_by = [this](const User& user) {
+    (void)api_.send(user, "bob", "hello");
+    const auto recorder = std::make_shared<GroupRecorder>(api_.node);
+    std::promise<bool> is_sent;
+    api_.service->call(
+        *service::find_method("parley.v1.MessageService", "SendMessages"), request_.SerializeAsString(),
+        {.authorization = alice_.authorization(), .executor = recorder},
+        [&is_sent](const base::Result<service::Answer>& result) { is_sent.set_value(result.has_value()); });
+    EXPECT_TRUE(is_sent.get_future().get());
+    return recorder->writes;
+  };
+  EXPECT_THAT(groups_after_a_send_by(bob_), ElementsAre(64U, 128U, 150U));
+  EXPECT_THAT(groups_after_a_send_by(alice_), ElementsAre(150U));
+}
+
 TEST_F(SendMany, OneThatIsRefusedStopsNoOther) {
   add("bob", "one");
   add("nobody-there", "two");
