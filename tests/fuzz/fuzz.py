@@ -25,7 +25,7 @@ def over_http2(content_type: bytes, body: bytes) -> bytes:
 
 def first_inputs() -> dict[str, list[bytes]]:
     backups = [path.read_bytes() for path in sorted(ROOT.glob("tests/released/*.backup"))]
-    with tarfile.open(ROOT / "tests/released/c8a657c.tar.xz") as released:
+    with tarfile.open(ROOT / "tests/released/0.1.1.tar.xz") as released:
         segment = released.extractfile("1/n1/log/00000000000000000001.log")
         assert segment
         log = segment.read(4_096)

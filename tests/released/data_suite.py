@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 """What a release has stored opens whole in the programs of this build. One case for each archive beside this file,
-named after the release that wrote it; make_data.py makes them."""
+named after the version that wrote it (docs/releases.md); make_data.py makes them."""
 import json
 import os
 import subprocess
@@ -36,6 +36,20 @@ class ReleasedData(unittest.TestCase):
                         cluster.start()
                         self.finds_what_was_added(cluster, expected, sent)
                         cluster.stop()
+
+    def test_a_backup_is_restored_whole(self):
+        backups = sorted(Path(__file__).parent.glob("[0-9]*.backup"))
+        self.assertTrue(backups)
+        for backup in backups:
+            with self.subTest(release=backup.name), tempfile.TemporaryDirectory() as folder:
+                with tarfile.open(backup.with_suffix(".tar.xz")) as packed:
+                    expected = json.load(packed.extractfile("expected.json"))["1"]
+                subprocess.run([BUILD / "parleyd", "--data", Path(folder, "n1"), "--restore", backup], stdout=subprocess.DEVNULL, check=True)
+                with Cluster(BUILD, folder, 1) as cluster:
+                    cluster.start()
+                    self.finds_all(cluster, expected)
+                    self.lets_in_by_password(cluster, expected["passwords"])
+                    self.goes_on_writing(cluster, expected["tokens"])
 
     def finds_all(self, cluster, expected):
         for node in cluster.ids:

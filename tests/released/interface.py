@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """What scripts, clients and operators rely on, read from the programs of a build, as lists by subject.
 
-    interface.py BUILD > tests/released/RELEASE.interface.json
+    interface.py BUILD > tests/released/VERSION.interface.json
 
 Strike out of "error reasons" what no user sees: it has every text in capitals of the sources.
 """

@@ -1,13 +1,14 @@
 #!/usr/bin/env python3
 """Makes a fixture of data_suite.py: folders of one node and of three, as the programs of a build leave them when they
-are killed, with what that build's API answered.
+are killed, with what that build's API answered. A backup of the single node is written beside the archive.
 
-    make_data.py BUILD OUT.tar.xz      e.g. build/release tests/released/v2.tar.xz
+    make_data.py BUILD tests/released/VERSION.tar.xz
 """
 import base64
 import io
 import json
 import signal
+import subprocess
 import sys
 import tarfile
 import tempfile
@@ -89,6 +90,16 @@ def record(build, folder, count):
     return {"tokens": tokens, "passwords": passwords, "views": seen}
 
 
+def back_up(build, archive):
+    with tempfile.TemporaryDirectory() as folder:
+        with tarfile.open(archive) as packed:
+            packed.extractall(folder)
+        with Cluster(build, Path(folder, "1"), 1) as cluster:
+            cluster.start()
+            subprocess.run([cluster.build / "parley", "cluster", "backup", archive.removesuffix(".tar.xz") + ".backup",
+                            "--data", cluster.folder / "n1"], check=True)
+
+
 def main(build, out):
     with tempfile.TemporaryDirectory() as temporary, tarfile.open(out, "w:xz", preset=9) as archive:
         expected = {}
@@ -101,6 +112,7 @@ def main(build, out):
         entry = tarfile.TarInfo("expected.json")
         entry.size = len(text)
         archive.addfile(entry, io.BytesIO(text))
+    back_up(build, out)
 
 
 if __name__ == "__main__":

@@ -41,7 +41,7 @@ class Upgrade : public ::testing::Test {
     say("node {} is {}: {} sends, longest gap {} ms", node, is_new ? "upgraded" : "of the last release again",
         crowd_.acknowledged(), crowd_.take_longest_gap().count());
   }
-  // At node 1, of the newest format. Empty: done.
+  // Creates a file at node 1. Returns why that failed, or an empty string.
   std::string why_no_file() {
     const auto api = grpc_api(cluster_, {1});
     const World world{.api = api.get()};
@@ -51,7 +51,10 @@ class Upgrade : public ::testing::Test {
     request.set_name("empty");
     v1::CreateFileResponse response;
     const auto made = api->call("CreateFile", maker.token(), request, response);
-    return made ? "" : made.error().reason;
+    if (made) {
+      return "";
+    }
+    return made.error().reason.empty() ? "the method is unknown" : made.error().reason;
   }
   void expect_nothing_lost(const std::string& name) {
     const Verdict verdict = conclude(cluster_, crowd_, cluster_.ids(), name);
@@ -70,9 +73,12 @@ class Upgrade : public ::testing::Test {
 
 TEST_F(Upgrade, OneNodeAfterAnotherAndBack) {
   crowd_.wait_for_more(500);
+  // A release with files keeps them during the upgrade. An older one gets them when the last node is
+  // upgraded.
+  const bool had_files = why_no_file().empty();
   change(1, true);
   change(2, true);
-  EXPECT_EQ(why_no_file(), "UPGRADE_UNFINISHED");
+  EXPECT_EQ(why_no_file(), had_files ? "" : "UPGRADE_UNFINISHED");
   change(1, false);
   change(1, true);
   change(3, true);
