@@ -1,5 +1,6 @@
 cmake_minimum_required(VERSION 3.25)
-project(parley VERSION 0.1.0 LANGUAGES CXX)
+# The release series. cmake/version.py appends the commit's time and hash (docs/releases.md).
+project(parley VERSION 0.2 LANGUAGES CXX)
 
 set(CMAKE_CXX_STANDARD 23)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
@@ -31,6 +32,7 @@ pkg_check_modules(readline REQUIRED IMPORTED_TARGET GLOBAL readline)
 find_library(zxcvbn_library zxcvbn REQUIRED)
 
 include(cmake/Parley.cmake)
+include(cmake/Version.cmake)
 enable_testing()
 
 # A layer, a test folder or the benchmarks are built as soon as they have a CMakeLists.txt.

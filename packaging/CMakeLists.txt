@@ -15,7 +15,7 @@ install(TARGETS parley parleyd COMPONENT programs)
 install(DIRECTORY ${made}/ TYPE DATA COMPONENT programs)
 install(DIRECTORY monitoring/ DESTINATION ${CMAKE_INSTALL_DATADIR}/parley COMPONENT programs)
 install(DIRECTORY ${PROJECT_SOURCE_DIR}/docs TYPE DOC COMPONENT programs)
-install(FILES ${PROJECT_SOURCE_DIR}/README.md debian/copyright TYPE DOC COMPONENT programs)
+install(FILES ${PROJECT_SOURCE_DIR}/README.md debian/copyright ${parley_version_folder}/changelog.gz TYPE DOC COMPONENT programs)
 # Where the manual's links lead.
 install(FILES parleyd.toml parleyd.service DESTINATION ${CMAKE_INSTALL_DOCDIR}/packaging COMPONENT programs)
 install(DIRECTORY ${PROJECT_SOURCE_DIR}/proto/parley/v1 DESTINATION ${CMAKE_INSTALL_DOCDIR}/proto/parley COMPONENT programs)
@@ -24,6 +24,8 @@ install(FILES parleyd.toml DESTINATION /etc/parley COMPONENT service EXCLUDE_FRO
 install(FILES parleyd.service DESTINATION /lib/systemd/system COMPONENT service EXCLUDE_FROM_ALL)
 
 set(CPACK_GENERATOR DEB)
+# Read when the package is made, because the version changes without a new run of CMake.
+set(CPACK_PROJECT_CONFIG_FILE ${parley_version_folder}/version.cmake)
 set(CPACK_DEB_COMPONENT_INSTALL ON)
 set(CPACK_COMPONENTS_ALL programs service)
 set(CPACK_COMPONENTS_GROUPING ALL_COMPONENTS_IN_ONE)

@@ -281,7 +281,7 @@ std::expected<Contents, std::string> Unpacker::finish() {
 }
 
 std::expected<Contents, std::string> unpack_file(const std::string& path, Unpacker::Sink sink) {
-  const base::Descriptor file(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
+  const base::Descriptor file(path == "-" ? ::dup(STDIN_FILENO) : ::open(path.c_str(), O_RDONLY | O_CLOEXEC));
   Unpacker unpacker(std::move(sink));
   std::string buffer(kBufferBytes, '\0');
   ssize_t got = -1;

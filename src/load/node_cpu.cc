@@ -1,38 +1,23 @@
 #include "load/node_cpu.h"
 
-#include <charconv>
 #include <future>
 #include <string>
 
-#include "client/look.h"
+#include "base/metric_text.h"
+#include "tls/look.h"
 
 namespace parley::load {
-
-std::optional<double> find_metric(std::string_view text, std::string_view name) {
-  while (!text.empty()) {
-    const std::string_view line = text.substr(0, text.find('\n'));
-    text.remove_prefix(std::min(line.size() + 1, text.size()));
-    if (!line.starts_with(name) || !line.substr(name.size()).starts_with(' ')) {
-      continue;
-    }
-    const std::string_view value = line.substr(name.size() + 1);
-    double number = 0;
-    const auto [end, errc] = std::from_chars(value.data(), value.data() + value.size(), number);
-    return errc == std::errc() ? std::optional(number) : std::nullopt;
-  }
-  return std::nullopt;
-}
 
 std::optional<CpuTimes> read_cpu_times(const std::vector<base::Address>& nodes,
                                        std::chrono::milliseconds patience) {
   const auto deadline = std::chrono::steady_clock::now() + patience;
   std::vector<std::future<std::expected<std::string, std::string>>> scrapes;
   for (const base::Address& node : nodes) {
-    scrapes.push_back(std::async(std::launch::async, client::look_at, node, "/metrics", deadline));
+    scrapes.push_back(std::async(std::launch::async, tls::look_at, node, "/metrics", deadline));
   }
   CpuTimes times;
   for (auto& scrape : scrapes) {
-    const auto seconds = find_metric(scrape.get().value_or(""), "process_cpu_seconds_total");
+    const auto seconds = base::find_metric(scrape.get().value_or(""), "process_cpu_seconds_total");
     if (!seconds) {
       return std::nullopt;
     }

@@ -4,7 +4,6 @@
 
 #include <chrono>
 #include <optional>
-#include <string_view>
 #include <vector>
 
 #include "base/address.h"
@@ -19,8 +18,5 @@ using CpuTimes = std::vector<std::chrono::microseconds>;  // by node, since each
 // Of all nodes together. Nothing: one has not told, or has begun anew in between, and what it took is lost.
 [[nodiscard]] std::optional<std::chrono::microseconds> cpu_time_between(const std::optional<CpuTimes>& before,
                                                                         const std::optional<CpuTimes>& after);
-
-// The value of a metric without labels, in Prometheus' text format.
-[[nodiscard]] std::optional<double> find_metric(std::string_view text, std::string_view name);
 
 }  // namespace parley::load

@@ -9,7 +9,6 @@ parley_library(parley_cli
     demo/peer_proxies.cc demo/picture.cc demo/record.cc demo/screen.cc demo/script.cc demo/socket_owner.cc
     demo/status_poller.cc demo/story.cc demo/strip_chart.cc demo/styled.cc demo/talk.cc demo/votes.cc
     backup_command.cc diagnosis.cc doctor_command.cc export_command.cc local_node.cc tls_commands.cc admin_commands.cc errand.cc
-    change_commands.cc event_lines.cc people_commands.cc room_commands.cc file_commands.cc local_file.cc uploads.cc
-  DEPENDS parley_base parley_backup parley_client parley_load_engine fmt::fmt tomlplusplus::tomlplusplus PkgConfig::readline)
-target_compile_definitions(parley_cli PRIVATE PARLEY_VERSION="${PROJECT_VERSION}")
+    change_commands.cc event_lines.cc people_commands.cc room_commands.cc file_commands.cc local_file.cc uploads.cc backup_target.cc command_groups.cc
+  DEPENDS parley_base parley_version parley_backup parley_client parley_load_engine fmt::fmt tomlplusplus::tomlplusplus PkgConfig::readline)
 parley_program(parley SOURCES main.cc DEPENDS parley_cli)

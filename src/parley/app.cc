@@ -9,6 +9,8 @@
 #include <vector>
 
 #include "base/standard_files.h"
+#include "base/version.h"
+#include "parley/command_groups.h"
 #include "parley/library_logs.h"
 #include "parley/output.h"
 #include "parley/values.h"
@@ -87,6 +89,19 @@ ExitCode tell_mistake(const Parsed& parsed, bool as_json) {
   return ExitCode::usage;
 }
 
+// An operator's commands talk to the node's local socket and need no login. They must also work from cron or
+// as the service's user, where there is no readable HOME.
+ProfileUse profile_use(const Parsed& parsed) {
+  const auto data = parsed.values.find("--data");
+  const bool has_data = data != parsed.values.end() && !data->second.empty();
+  const std::string command = name_of(parsed.path);
+  if (command == "parley cluster status") {
+    // With a login it also asks the other nodes.
+    return has_data ? ProfileUse::optional : ProfileUse::required;
+  }
+  return has_data || command.starts_with("parley cluster ") ? ProfileUse::none : ProfileUse::required;
+}
+
 // Whoever interrupts a command that changed nothing expects it to die of that, and a shell's loop with it.
 ExitCode end(const Session& session, ExitCode code) {
   if (code == ExitCode::unavailable && session.interrupted_by() != 0) {
@@ -135,7 +150,7 @@ ExitCode run(int argc, char** argv) {
                   .footer =
                       "Results go to standard output, trouble to standard error.\n"
                       "Exit codes: 0 done, 1 refused, 2 usage, 3 unavailable, 4 outcome unknown.\n"
-                      "`parley COMMAND --help` tells more about one command."};
+                      "`parley COMMAND --help` or `parley help COMMAND` tells more about one command."};
   add_settings(program, settings);
   add_account_commands(program);
   add_message_commands(program);
@@ -151,6 +166,7 @@ ExitCode run(int argc, char** argv) {
   add_open_command(program);
   add_bench_command(program);
   add_demo_command(program);
+  group_commands(program);
   const std::vector<std::string> words(argv + 1, argv + std::max(argc, 1));
   const Parsed parsed = parse(program, words);
   switch (parsed.wish) {
@@ -158,14 +174,14 @@ ExitCode run(int argc, char** argv) {
       fmt::print("{}", help_of(parsed.path));
       return ExitCode::done;
     case Wish::version:
-      print_line("parley " PARLEY_VERSION);
+      print_line(fmt::format("parley {}", base::version()));
       return ExitCode::done;
     case Wish::mistake:
       return tell_mistake(parsed, wants_json(words));
     case Wish::run:
       break;
   }
-  auto session = Session::open(settings);
+  auto session = Session::open(settings, profile_use(parsed));
   if (!session) {
     print_error(session.error(), settings.json);
     return exit_code_of(session.error());

@@ -1,13 +1,13 @@
 // cluster backup.
 #include <fmt/format.h>
+#include <unistd.h>
 
-#include <filesystem>
 #include <memory>
 
 #include "backup/format.h"
 #include "base/hex.h"
-#include "base/whole_file.h"
 #include "parley/app.h"
+#include "parley/backup_target.h"
 #include "parley/local_node.h"
 #include "parley/terminal_text.h"
 #include "parley/values.h"
@@ -19,6 +19,7 @@ struct BackupWords {
   std::string data;
   std::string file;
   bool verify = false;
+  bool require_majority = false;
 };
 
 base::Error bad_backup(const std::string& why) {
@@ -34,20 +35,38 @@ backup::Unpacker::Sink shown_in(Progress& progress, std::string_view doing) {
   };
 }
 
+void print_if_watched(std::string_view line) {
+  if (::isatty(STDERR_FILENO) == 1) {
+    print_aside(line);
+  }
+}
+
+void warn_of_stale_backup(const Session& session) {
+  const std::string warning =
+      "this node does not reach a majority, so the backup may lack the newest messages and files; "
+      "--require-majority makes this an error";
+  if (session.json()) {
+    print_aside(
+        fmt::format(R"({{"warning":{{"reason":"STALE_BACKUP","message":{}}}}})", json_string(warning)));
+  } else {
+    print_trouble("warning: " + warning);
+  }
+}
+
 // `more`: fields of JSON.
 ExitCode tell_backup(const Session& session, const std::string& file, const backup::Contents& contents,
-                     const std::string& more) {
+                     const std::string& more, void (*print)(std::string_view) = print_line) {
   if (contents.lacking_blobs > 0) {
     return session.fail(base::refused(
         base::Code::data_loss, "FILES_LACKING",
         fmt::format("{} can be restored, with all messages; but no node in reach had all files: {}", file,
                     backup::describe(contents))));
   }
-  print_line(session.json()
-                 ? fmt::format(R"({{"file":{},"clusterId":"{}","position":"{}","stateHash":"{:016x}"{}}})",
-                               json_string(file), base::to_string(contents.cluster_id),
-                               contents.position.value(), contents.hash, more)
-                 : fmt::format("{} is whole: {}", terminal_line(file), backup::describe(contents)));
+  print(session.json()
+            ? fmt::format(R"({{"file":{},"clusterId":"{}","position":"{}","stateHash":"{:016x}"{}}})",
+                          json_string(file), base::to_string(contents.cluster_id), contents.position.value(),
+                          contents.hash, more)
+            : fmt::format("{} is whole: {}", terminal_line(file), backup::describe(contents)));
   return ExitCode::done;
 }
 
@@ -63,27 +82,38 @@ ExitCode verify_backup(Session& session, const BackupWords& words) {
                   : session.fail(bad_backup(contents.error()));
 }
 
+backup::Done write_piece(BackupTarget& target, Progress& progress, std::string_view bytes) {
+  if (!target.is_stream()) {
+    return target.write(bytes);
+  }
+  // A stream can block indefinitely and leaves nothing to clean up, so a signal may end the process at once.
+  backup::Done written;
+  progress.above([&] { written = target.write(bytes); });
+  return written;
+}
+
 ExitCode make_backup(Session& session, const BackupWords& words) {
-  // Who forgets --verify must not lose the backup that was meant.
-  if (std::error_code ignored; std::filesystem::is_regular_file(words.file, ignored)) {
-    return session.fail_usage(
-        words.file +
-        " is there already, and stays as it is; name a new file, or check this one with --verify");
+  auto target = BackupTarget::open(words.file);
+  if (!target) {
+    return session.fail_usage(target.error());
   }
   Progress progress("the node copies its data, and checks them");
   auto admin = connect_to_local_node(session, words.data);
   if (!admin) {
     return admin.error();
   }
-  auto file = base::NewFile::begin(words.file);
-  if (!file) {
-    return session.fail_usage(file.error());
+  if (const auto begun = target->begin(); !begun) {
+    return session.fail_usage(begun.error());
   }
   backup::Unpacker checking(shown_in(progress, "writing"));
   bool is_stale = false;
   const auto take = [&](const v1::BackupResponse& piece) -> base::Result<void> {
     is_stale = piece.stale();
-    if (const auto written = file->write(piece.data()); !written) {
+    if (is_stale && words.require_majority) {
+      return std::unexpected(base::refused(base::Code::unavailable, "STALE_BACKUP",
+                                           "this node does not reach a majority, so no backup was made"));
+    }
+    if (const auto written = write_piece(*target, progress, piece.data()); !written) {
       return std::unexpected(usage_error(written.error()));
     }
     const auto checked = checking.take(piece.data());
@@ -99,13 +129,18 @@ ExitCode make_backup(Session& session, const BackupWords& words) {
   if (!contents) {
     return session.fail(bad_backup(contents.error()));
   }
-  if (const auto kept = file->keep(); !kept) {
+  if (const auto kept = target->finish(); !kept) {
     return session.fail_usage(kept.error());
   }
-  if (is_stale && !session.json()) {
-    print_trouble("this node does not reach a majority: the others may have newer messages");
+  if (is_stale) {
+    warn_of_stale_backup(session);
   }
-  return tell_backup(session, words.file, *contents, fmt::format(R"(,"stale":{})", is_stale));
+  // Cron mails whatever appears on standard error, so a streamed backup reports success only on request or to
+  // a terminal.
+  const auto print_beside_stream = session.json() ? print_aside : print_if_watched;
+  return tell_backup(session, target->is_standard_output() ? "-" : words.file, *contents,
+                     fmt::format(R"(,"stale":{})", is_stale),
+                     target->is_standard_output() ? print_beside_stream : print_line);
 }
 
 }  // namespace
@@ -114,12 +149,18 @@ void add_backup_command(Command& cluster) {
   const auto words = std::make_shared<BackupWords>();
   Command& command = add_command(
       cluster, "backup", "Writes all of the chat into a file, while people go on; for parleyd --restore",
-      "parley cluster backup monday.backup\n  parley cluster backup --verify monday.backup");
+      "parley cluster backup monday.backup\n  parley cluster backup - | ssh vault 'cat > monday.backup'\n  "
+      "parley cluster backup --verify monday.backup");
   command.arguments = {
-      {.name = "FILE", .about = "A new file; it is not encrypted", .take = path_into(words->file)}};
+      {.name = "FILE",
+       .about = "A new file, a FIFO, or - for standard output (with --verify: input); it is not encrypted",
+       .take = path_into(words->file)}};
   command.options = {{.name = "--verify",
                       .about = "Check that FILE is whole instead, which needs no node",
                       .take = flag_into(words->verify)},
+                     {.name = "--require-majority",
+                      .about = "Fail with exit code 3 if the node cannot confirm that it has the newest data",
+                      .take = flag_into(words->require_majority)},
                      data_option(words->data)};
   command.run = [words](Session& session) {
     return (words->verify ? verify_backup : make_backup)(session, *words);

@@ -4,9 +4,9 @@
 
 #include <algorithm>
 #include <cstddef>
+#include <map>
 #include <optional>
 #include <ranges>
-#include <set>
 #include <string_view>
 #include <utility>
 
@@ -57,6 +57,39 @@ std::string meant(std::string_view typed, const std::vector<std::string_view>& n
   return closest ? fmt::format("; did you mean {}?", *closest) : "";
 }
 
+// Appends the paths of all commands below `above`, at any depth.
+void collect_commands(const CommandPath& above, std::vector<CommandPath>& all) {
+  for (const Command& command : above.back()->commands) {
+    CommandPath path = above;
+    path.push_back(&command);
+    all.push_back(path);
+    collect_commands(path, all);
+  }
+}
+
+// The commands that the user may have meant by `typed`, which is not a command at `at`. An exact name
+// elsewhere is more likely than a typing error, and a typing error at this level more likely than one
+// elsewhere.
+std::vector<CommandPath> likely_commands(std::string_view typed, const CommandPath& at) {
+  std::vector<CommandPath> all;
+  collect_commands({at.front()}, all);
+  std::vector<std::string_view> all_names;
+  for (const CommandPath& path : all) {
+    all_names.emplace_back(path.back()->name);
+  }
+  if (std::ranges::find(all_names, typed) == all_names.end()) {
+    const auto& here = at.back()->commands;
+    if (const auto closest = base::closest_name(typed, names_of(here))) {
+      CommandPath path = at;
+      path.push_back(&*std::ranges::find(here, *closest, &Command::name));
+      return {path};
+    }
+    typed = base::closest_name(typed, all_names).value_or(typed);
+  }
+  std::erase_if(all, [typed](const CommandPath& path) { return path.back()->name != typed; });
+  return all;
+}
+
 class Parser {
  public:
   Parser(const Command& program, const std::vector<std::string>& words) : words_(words), path_{&program} {}
@@ -71,7 +104,7 @@ class Parser {
         options_are_over_ = true;
       } else if (is_help(word) || word == "--version") {
         if (!text_has_begun()) {
-          return {.wish = is_help(word) ? Wish::help : Wish::version, .path = path_, .mistake = {}};
+          return {.wish = is_help(word) ? Wish::help : Wish::version, .path = help_path()};
         }
         refuse(word);
       } else if (const Option* const option = find_option(word)) {
@@ -82,8 +115,14 @@ class Parser {
         take_word(word);
       }
     }
+    if (has_help_command_ && (!has_unknown_command_ || likely_.size() == 1)) {
+      return {.wish = Wish::help, .path = help_path()};
+    }
     look_at_the_end();
-    return {.wish = mistake_.empty() ? Wish::run : Wish::mistake, .path = path_, .mistake = mistake_};
+    return {.wish = mistake_.empty() ? Wish::run : Wish::mistake,
+            .path = path_,
+            .mistake = mistake_,
+            .values = given_};
   }
 
  private:
@@ -91,6 +130,31 @@ class Parser {
     if (mistake_.empty()) {
       mistake_ = std::move(what);
     }
+  }
+
+  // `parley backup --help` explains `parley cluster backup`.
+  [[nodiscard]] CommandPath help_path() const { return likely_.size() == 1 ? likely_.front() : path_; }
+
+  void take_unknown_command(const std::string& word) {
+    if (word == "help") {
+      has_help_command_ = true;
+      return;
+    }
+    if (std::exchange(has_unknown_command_, true)) {
+      return;
+    }
+    std::vector<std::string> names;
+    if (word == "version") {
+      names.emplace_back("--version");
+    } else {
+      likely_ = likely_commands(word, path_);
+    }
+    for (const CommandPath& path : likely_) {
+      const bool is_here = path[path.size() - 2] == path_.back();
+      names.push_back(is_here ? path.back()->name : name_of(path));
+    }
+    mistake("there is no command \"" + word + "\"" +
+            (names.empty() ? "" : fmt::format("; did you mean {}?", fmt::join(names, " or "))));
   }
 
   [[nodiscard]] bool text_is_next() const {
@@ -158,7 +222,7 @@ class Parser {
         return mistake(fmt::format("{} takes no value", option.name));
       }
       value = *truth;
-    } else if (!given_.insert(option.name).second && !option.is_list) {
+    } else if (!given_.insert_or_assign(option.name, value).second && !option.is_list) {
       return mistake(option.name + " is given more than once" + cure_of_text());
     }
     if (const Taken taken = option.take(value); !taken) {
@@ -176,8 +240,7 @@ class Parser {
     if (!command.commands.empty()) {
       const auto found = std::ranges::find(command.commands, word, &Command::name);
       if (found == command.commands.end()) {
-        has_unknown_command_ = true;
-        return mistake("there is no command \"" + word + "\"" + meant(word, names_of(command.commands)));
+        return take_unknown_command(word);
       }
       path_.push_back(&*found);
       return;
@@ -229,7 +292,9 @@ class Parser {
   bool options_are_over_ = false;
   bool has_unknown_command_ = false;
   bool may_be_text_ = false;  // what was not expected
-  std::set<std::string> given_;
+  bool has_help_command_ = false;
+  std::vector<CommandPath> likely_;  // what an unknown command may stand for
+  std::map<std::string, std::string> given_;
   std::vector<std::string> unexpected_;
   std::string mistake_;  // the first
 };
@@ -281,7 +346,13 @@ std::string help_of(const CommandPath& path) {
     options += row(option.name + (option.value.empty() ? "" : " " + option.value), option.about);
   }
   std::string commands;
+  std::string group;
   for (const Command& below : command.commands) {
+    // Scripts and completions read the lines up to the next blank line, and take those that are indented by
+    // exactly two spaces for commands. A heading must therefore be indented further.
+    if (std::exchange(group, below.group) != below.group) {
+      commands += fmt::format("    --- {} ---\n", below.group);
+    }
     commands += row(below.name, below.about);
   }
   return command.about + "\n" + usage + "\n" + (arguments.empty() ? "" : "\nArguments:\n" + arguments) +

@@ -10,6 +10,7 @@
 #include <expected>
 #include <functional>
 #include <list>
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -52,6 +53,7 @@ struct Command {
   std::vector<Argument> arguments;
   std::list<Command> commands;  // one of them has to follow
   std::function<ExitCode(Session&)> run;
+  std::string group;  // its heading in the help of the command above; may be empty
 };
 
 // The program first, then the command, and where it has some, the command below that.
@@ -63,6 +65,7 @@ struct Parsed {
   Wish wish = Wish::run;
   CommandPath path;
   std::string mistake;
+  std::map<std::string, std::string> values;  // of the given options that take a value, by name
 };
 
 [[nodiscard]] Parsed parse(const Command& program, const std::vector<std::string>& words);

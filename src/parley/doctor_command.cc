@@ -9,27 +9,20 @@
 #include <memory>
 
 #include "base/limits.h"
+#include "base/metric_text.h"
 #include "base/web_address.h"
-#include "client/look.h"
-#include "load/node_cpu.h"
 #include "parley/app.h"
 #include "parley/diagnosis.h"
 #include "parley/local_node.h"
 #include "parley/terminal_text.h"
 #include "tls/line.h"
+#include "tls/look.h"
 
 namespace parley::cli {
 namespace {
 
 double wall_clock_s() {
   return std::chrono::duration<double>(std::chrono::system_clock::now().time_since_epoch()).count();
-}
-
-// `before`: all of a line up to the value of its one label.
-std::string label_in(const std::string& metrics, std::string_view before) {
-  const auto at = metrics.find(before);
-  const std::string rest = at == std::string::npos ? "" : metrics.substr(at + before.size());
-  return rest.substr(0, rest.find('"'));
 }
 
 std::vector<std::string> reasons_in(const std::string& readiness) {
@@ -45,18 +38,18 @@ std::vector<std::string> reasons_in(const std::string& readiness) {
 std::optional<NodeReport> report_of(const base::Address& address, const std::string& cluster_id,
                                     tls::Line::Time deadline) {
   const double asked_s = wall_clock_s();
-  const std::string metrics = client::look_at(address, "/metrics", deadline).value_or("");
+  const std::string metrics = tls::look_at(address, "/metrics", deadline).value_or("");
   const double answered_s = std::max(asked_s, wall_clock_s());
-  const auto metric = [&metrics](std::string_view name) { return load::find_metric(metrics, name); };
-  NodeReport report{.version = label_in(metrics, "parley_build_info{version=\""),
-                    .troubles = reasons_in(client::look_at(address, "/readyz", deadline).value_or("")),
+  const auto metric = [&metrics](std::string_view name) { return base::find_metric(metrics, name); };
+  NodeReport report{.version = base::find_metric_label(metrics, "parley_build_info"),
+                    .troubles = reasons_in(tls::look_at(address, "/readyz", deadline).value_or("")),
                     .is_writable = metric("parley_writable") == 1,
                     .is_disk_full = metric("parley_disk_full") == 1,
                     .free_bytes = metric("parley_disk_free_bytes"),
                     .lacking_chunks = metric("parley_lacking_chunks").value_or(0),
                     .is_certificate_refused = metric("parley_certificate_refused") == 1,
                     .takes_clear = metric("parley_tls_only") != 1};
-  const std::string its_cluster = label_in(metrics, "parley_cluster_info{id=\"");
+  const std::string its_cluster = base::find_metric_label(metrics, "parley_cluster_info");
   report.is_foreign = !its_cluster.empty() && !cluster_id.empty() && its_cluster != cluster_id;
   if (const auto writes = metric("parley_log_writes_total"); writes > 0) {
     report.sync_s = metric("parley_log_write_seconds_total").value_or(0) / *writes;

@@ -43,14 +43,17 @@ base::Result<std::optional<tls::Trust>> trust_of(const Settings& settings, const
   return tls::Trust{.authorities_pem = is_said_anew ? "" : profile.authority};
 }
 
-}  // namespace
+struct LoadedProfile {
+  ProfileStore store{{}, {}};
+  Profile profile;
+};
 
-base::Result<Session> Session::open(Settings settings) {
+base::Result<LoadedProfile> load_profile(const std::string& name) {
   auto folder = profile_folder();
   if (!folder) {
     return std::unexpected(wrong_profile(folder.error()));
   }
-  ProfileStore store(*std::move(folder), settings.profile);
+  ProfileStore store(*std::move(folder), name);
   auto profile = store.load();
   if (!profile) {
     return std::unexpected(wrong_profile(profile.error()));
@@ -61,11 +64,26 @@ base::Result<Session> Session::open(Settings settings) {
           wrong_profile(fmt::format("{}: servers: {}", store.file().string(), address.error())));
     }
   }
-  auto trust = trust_of(settings, *profile);
+  return LoadedProfile{std::move(store), *std::move(profile)};
+}
+
+}  // namespace
+
+base::Result<Session> Session::open(Settings settings, ProfileUse use) {
+  LoadedProfile loaded;
+  if (use != ProfileUse::none) {
+    auto found = load_profile(settings.profile);
+    if (found) {
+      loaded = *std::move(found);
+    } else if (use == ProfileUse::required) {
+      return std::unexpected(found.error());
+    }
+  }
+  auto trust = trust_of(settings, loaded.profile);
   if (!trust) {
     return std::unexpected(trust.error());
   }
-  Session session(std::move(settings), std::move(store), *std::move(profile));
+  Session session(std::move(settings), std::move(loaded.store), std::move(loaded.profile));
   session.tls_ = *std::move(trust);
   return session;
 }

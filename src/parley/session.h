@@ -33,10 +33,16 @@ struct Settings {
   std::string authority_file;
 };
 
+enum class ProfileUse : std::uint8_t {
+  required,
+  optional,  // a profile that cannot be read counts as empty
+  none,
+};
+
 class Session {
  public:
   // The error says which file or which variable of the environment is wrong.
-  [[nodiscard]] static base::Result<Session> open(Settings settings);
+  [[nodiscard]] static base::Result<Session> open(Settings settings, ProfileUse use);
 
   [[nodiscard]] bool json() const { return settings_.json; }
   [[nodiscard]] std::chrono::milliseconds timeout() const;

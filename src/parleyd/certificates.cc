@@ -1,12 +1,14 @@
 #include "parleyd/certificates.h"
 
 #include <spdlog/spdlog.h>
+#include <unistd.h>
 
 #include <ctime>
 #include <set>
 #include <utility>
 
 #include "base/listening.h"
+#include "parleyd/folder_owner.h"
 
 namespace parley::parleyd {
 namespace {
@@ -43,8 +45,8 @@ std::expected<Certificates, std::string> Certificates::open(const Options& optio
   return certificates;
 }
 
-std::string Certificates::objection() const {
-  return keyring_ ? keyring_->objection(keyring_->for_clients(), std::time(nullptr)) : "";
+tls::CertificateProblem Certificates::problem() const {
+  return keyring_ ? keyring_->problem() : tls::CertificateProblem();
 }
 
 void Certificates::look_after() {
@@ -56,10 +58,39 @@ void Certificates::look_after() {
     spdlog::info("a new certificate is shown");
   }
   const std::string trouble =
-      is_new ? objection() : is_new.error() + "; the certificate before is still shown";
+      is_new ? problem().text : is_new.error() + "; the certificate before is still shown";
   if (std::exchange(told_, trouble) != trouble && !trouble.empty()) {
     spdlog::warn("{}", trouble);
   }
+}
+
+std::expected<std::vector<std::string>, std::string> check_certificates(const Options& options) {
+  const auto certificates = Certificates::open(options);
+  if (!certificates) {
+    return std::unexpected(certificates.error());
+  }
+  std::vector<std::string> warnings;
+  if (const auto problem = certificates->problem(); problem.kind == tls::ProblemKind::missing_issuer) {
+    warnings.push_back(problem.text);
+  } else if (problem.kind != tls::ProblemKind::none) {
+    return std::unexpected(problem.text);
+  }
+  const auto owner = other_owner_of(options.data_folder);
+  if (!owner || options.tls_folder.empty()) {
+    return warnings;
+  }
+  if (const auto switched = switch_user(*owner); !switched) {
+    warnings.push_back("the service's access to the certificates was not checked: " + switched.error());
+  } else if (const auto as_service = Certificates::open(options); !as_service) {
+    const std::string why = "the user " + owner->name + ", who owns " + options.data_folder +
+                            ", cannot start the node: " + as_service.error();
+    // If the owner cannot reach its own folder either, the service sees other paths, as in a container.
+    if (::access(options.data_folder.c_str(), X_OK) == 0) {
+      return std::unexpected(why);
+    }
+    warnings.push_back(why);
+  }
+  return warnings;
 }
 
 }  // namespace parley::parleyd

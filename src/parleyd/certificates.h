@@ -5,6 +5,7 @@
 #include <expected>
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "parleyd/options.h"
 #include "tls/keyring.h"
@@ -17,8 +18,7 @@ class Certificates {
 
   // None: without --tls.
   [[nodiscard]] std::shared_ptr<const tls::Keyring> keyring() const { return keyring_; }
-  // Why browsers would refuse what is shown now; empty: they would not.
-  [[nodiscard]] std::string objection() const;
+  [[nodiscard]] tls::CertificateProblem problem() const;
   // Every second or so.
   void look_after();
 
@@ -26,5 +26,10 @@ class Certificates {
   std::shared_ptr<tls::Keyring> keyring_;
   std::string told_;
 };
+
+// For check-config. Returns warnings, or the reason why the service cannot start or clients will reject it.
+// If root calls it for another user's data folder, the process becomes that user, to see what the service
+// sees.
+[[nodiscard]] std::expected<std::vector<std::string>, std::string> check_certificates(const Options& options);
 
 }  // namespace parley::parleyd

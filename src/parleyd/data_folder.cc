@@ -14,6 +14,7 @@
 #include "blobs/store.h"
 #include "node/folder_refusals.h"
 #include "node/snapshot_files.h"
+#include "parleyd/set_aside.h"
 #include "wal/segment.h"
 
 namespace parley::parleyd {
@@ -34,7 +35,7 @@ bool is_in_data_folder(const std::string& name) {
 bool is_in_log(const std::string& name) { return wal::parse_segment_file_name(name).has_value(); }
 
 // Stays, and is no reason to refuse: what file systems, desktops and servers put into every folder or the
-// root of every volume; and the lock, which is held meanwhile.
+// root of every volume; the lock, which is held meanwhile; and data that was set aside earlier.
 bool is_nobodys(const std::string& name) {
   constexpr std::string_view kNames[] = {"lock",
                                          "lost+found",
@@ -57,7 +58,7 @@ bool is_nobodys(const std::string& name) {
                                          "desktop.ini",
                                          "$RECYCLE.BIN",
                                          "System Volume Information"};
-  constexpr std::string_view kBeginnings[] = {".Trash", "._", ".nfs", ".fuse_hidden"};
+  constexpr std::string_view kBeginnings[] = {".Trash", "._", ".nfs", ".fuse_hidden", kSetAsidePrefix};
   return std::ranges::find(kNames, name) != std::end(kNames) ||
          std::ranges::any_of(kBeginnings, [&](std::string_view begin) { return name.starts_with(begin); });
 }
@@ -72,21 +73,24 @@ std::expected<std::vector<fs::path>, std::string> list(
       continue;
     }
     if (!is_ours(entry.path().filename())) {
-      return std::unexpected("--reset: " + folder.string() + " holds " + entry.path().filename().string() +
+      return std::unexpected(folder.string() + " holds " + entry.path().filename().string() +
                              ", which is not a node's; nothing was removed");
     }
     entries.push_back(entry.path());
   }
   if (error) {
-    return std::unexpected("--reset: cannot read " + folder.string() + ": " + error.message() +
+    return std::unexpected("cannot read " + folder.string() + ": " + error.message() +
                            "; nothing was removed");
   }
   return entries;
 }
 
-}  // namespace
+struct NodeEntries {
+  std::unique_ptr<wal::FolderLock> lock;  // keeps other processes out while the entries are removed
+  std::vector<fs::path> paths;            // in the order in which to remove them
+};
 
-std::expected<void, std::string> empty_data_folder(wal::FileSystem& files, const std::string& path) {
+std::expected<NodeEntries, std::string> lock_node_entries(wal::FileSystem& files, const std::string& path) {
   const fs::path log = fs::path(path) / "log";
   std::error_code error;
   if (!fs::exists(path, error)) {
@@ -100,8 +104,7 @@ std::expected<void, std::string> empty_data_folder(wal::FileSystem& files, const
   if (fs::exists(log, error)) {
     auto locked = files.lock_folder(log);
     if (!locked) {
-      return std::unexpected("--reset: " + node::describe_folder_trouble(path, locked.error()) +
-                             "; nothing was removed");
+      return std::unexpected(node::describe_folder_trouble(path, locked.error()) + "; nothing was removed");
     }
     lock = *std::move(locked);
     auto segments = list(log, is_in_log);
@@ -122,15 +125,43 @@ std::expected<void, std::string> empty_data_folder(wal::FileSystem& files, const
     std::erase(*entries, store);  // it may be a disk of its own, or a link to one
     entries->insert(entries->end(), shelves->begin(), shelves->end());
   }
-  for (const auto& entry : *entries) {
-    if (!error) {
-      fs::remove_all(entry, error);
+  if (error) {
+    return std::unexpected("cannot read " + path + ": " + error.message() + "; nothing was removed");
+  }
+  return NodeEntries{std::move(lock), *std::move(entries)};
+}
+
+}  // namespace
+
+std::expected<void, std::string> empty_data_folder(wal::FileSystem& files, const std::string& path) {
+  const auto entries = lock_node_entries(files, path);
+  if (!entries) {
+    return std::unexpected(entries.error());
+  }
+  for (const auto& entry : entries->paths) {
+    std::error_code error;
+    fs::remove_all(entry, error);
+    if (error) {
+      return std::unexpected("cannot empty " + path + ": " + error.message());
     }
   }
-  if (error) {
-    return std::unexpected("--reset: cannot empty " + path + ": " + error.message());
-  }
   return {};
+}
+
+std::expected<std::string, std::string> set_data_folder_aside(wal::FileSystem& files,
+                                                              const std::string& path) {
+  const auto entries = lock_node_entries(files, path);
+  if (!entries) {
+    return std::unexpected(entries.error());
+  }
+  if (entries->paths.empty()) {
+    return {};
+  }
+  const auto aside = move_aside(files, path, entries->paths);
+  if (!aside) {
+    return std::unexpected(aside.error());
+  }
+  return aside->string();
 }
 
 std::uint64_t file_system_type(const std::string& path) {

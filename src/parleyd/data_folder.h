@@ -15,6 +15,11 @@ namespace parley::parleyd {
 [[nodiscard]] std::expected<void, std::string> empty_data_folder(wal::FileSystem& files,
                                                                  const std::string& path);
 
+// Empties the folder in the same way, but moves the data into a new subfolder. Returns that subfolder's path,
+// or an empty string if there was no data.
+[[nodiscard]] std::expected<std::string, std::string> set_data_folder_aside(wal::FileSystem& files,
+                                                                            const std::string& path);
+
 // The kind of file system, as statfs() tells it; 0: it does not.
 [[nodiscard]] std::uint64_t file_system_type(const std::string& path);
 

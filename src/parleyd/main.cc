@@ -19,6 +19,7 @@
 #include "base/host_finder.h"
 #include "base/standard_files.h"
 #include "base/system_names.h"
+#include "base/version.h"
 #include "chat/state_machine.h"
 #include "gateway/admin_socket.h"
 #include "gateway/core_on_loop.h"
@@ -29,9 +30,11 @@
 #include "node/replica.h"
 #include "parleyd/certificates.h"
 #include "parleyd/data_folder.h"
+#include "parleyd/folder_owner.h"
 #include "parleyd/log_lines.h"
 #include "parleyd/options.h"
 #include "parleyd/process.h"
+#include "parleyd/reset.h"
 #include "parleyd/service_manager.h"
 #include "parleyd/survivor.h"
 #include "service/readiness.h"
@@ -66,7 +69,7 @@ node::ReplicaOptions replica_options(const Options& options, std::shared_ptr<gat
 
 service::ServiceOptions service_options(gateway::Metrics& metrics) {
   service::ServiceOptions options;
-  options.version = PARLEY_VERSION;
+  options.version = base::version();
   // Half of the cores at most: passwords must not starve everybody's messages.
   options.password_threads = std::clamp<std::size_t>(std::thread::hardware_concurrency() / 2, 1, 4);
   options.on_answer = [&metrics](const service::MethodInfo& method, base::Code code,
@@ -121,7 +124,7 @@ std::optional<int> tell_when_ready(const node::ChatNode& node, const Options& op
   } else if (!options.join.empty() && node.status().nodes.size() == 1) {
     spdlog::warn(
         "--join: {} holds a cluster of this node alone, with which it goes on; to join another one, take "
-        "another --data, or add --reset once, which deletes what is there",
+        "another --data, or add --reset once, which sets that data aside",
         options.data_folder);
   }
   while (!signal && !has_cluster()) {
@@ -202,11 +205,13 @@ std::vector<std::string> warnings_about(const Options& options) {
 }
 
 int check_config(const Options& options) {
-  const auto certificates = Certificates::open(options);
-  if (const std::string wrong = certificates ? certificates->objection() : certificates.error();
-      !wrong.empty()) {
-    fmt::print(stderr, "parleyd: {}\n", wrong);
+  const auto warnings = check_certificates(options);
+  if (!warnings) {
+    fmt::print(stderr, "parleyd: {}\n", warnings.error());
     return kCannotStart;
+  }
+  for (const std::string& warning : *warnings) {
+    fmt::print(stderr, "warning: {}\n", warning);
   }
   for (const std::string& warning : warnings_about(options)) {
     fmt::print(stderr, "warning: {}\n", warning);
@@ -227,7 +232,7 @@ std::optional<int> run(const Options& options) {
   }
   const gateway::Encryption encryption{.keyring = certificates->keyring(),
                                        .takes_clear_too = options.insecure};
-  const auto metrics = std::make_unique<gateway::Metrics>(PARLEY_VERSION);
+  const auto metrics = std::make_unique<gateway::Metrics>(base::version());
   const auto files = wal::make_posix_file_system();
   // Before anything is founded or changed.
   const auto loop = std::make_shared<gateway::Loop>();
@@ -254,7 +259,7 @@ std::optional<int> run(const Options& options) {
     spdlog::warn("--cluster: {}", *unreachable);
   }
   if (options.reset) {
-    if (auto emptied = empty_data_folder(*files, options.data_folder); !emptied) {
+    if (auto emptied = reset_data(*files, options); !emptied) {
       return fail(emptied.error());
     }
   }
@@ -295,7 +300,16 @@ int main(int argc, char** argv) {
   if (options->only_checks) {
     return parley::parleyd::check_config(*options);
   }
+  if (const auto owner = parley::parleyd::other_owner_of(options->data_folder)) {
+    if (const auto done = parley::parleyd::create_files_as(*owner); !done) {
+      fmt::print(stderr, "parleyd: {}\n", done.error());
+      return parley::parleyd::kCannotStart;
+    }
+  }
   parley::chat::stop_counting_sqlite_memory();
+  if (options->set_aside) {
+    return parley::parleyd::set_data_aside(*options);
+  }
   if (!options->restore_file.empty()) {
     return parley::parleyd::restore(*options);
   }

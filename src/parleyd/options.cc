@@ -339,14 +339,19 @@ Parsed<void> fill_files(const Settings& settings, Options& options) {
   }
   for (const auto& [key, needed] : {std::pair("certificate", "tls"),
                                     {"certificate", "certificate-key"},
-                                    {"certificate-key", "certificate"}}) {
+                                    {"certificate-key", "certificate"},
+                                    {"force", "recover-alone"}}) {
     if (settings.contains(key) && !settings.contains(needed)) {
       return wrong(find(settings, key), std::string("it needs --") + needed + ", too");
     }
   }
-  for (const char* other : {"reset", "recover-alone"}) {
-    if (settings.contains("restore") && settings.contains(other)) {
-      return wrong(find(settings, "restore"), std::string("it does not go with --") + other);
+  for (const auto& [key, other] : {std::pair("restore", "reset"),
+                                   {"restore", "recover-alone"},
+                                   {"set-aside", "restore"},
+                                   {"set-aside", "reset"},
+                                   {"set-aside", "recover-alone"}}) {
+    if (settings.contains(key) && settings.contains(other)) {
+      return wrong(find(settings, key), std::string("it does not go with --") + other);
     }
   }
   return {};
@@ -373,6 +378,8 @@ Parsed<Options> read_options(const Settings& settings) {
   options.only_checks = settings.contains("check-config");
   options.reset = settings.contains("reset");
   options.recover_alone = settings.contains("recover-alone");
+  options.force = settings.contains("force");
+  options.set_aside = settings.contains("set-aside");
   options.insecure = settings.contains("insecure");
   for (const auto fill : {fill_cluster, fill_join, fill_proxies}) {
     if (auto filled = fill(settings, options); !filled) {

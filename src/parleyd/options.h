@@ -42,7 +42,9 @@ struct Options {
   std::string restore_file;
   bool only_checks = false;
   bool reset = false;
+  bool set_aside = false;
   bool recover_alone = false;
+  bool force = false;  // of recover_alone
   bool insecure = false;
 
   [[nodiscard]] bool takes_clear() const { return tls_folder.empty() || insecure; }

@@ -8,12 +8,13 @@
 #include <utility>
 
 #include "base/closest_name.h"
+#include "base/version.h"
 #include "parleyd/config_file.h"
 
 namespace parley::parleyd {
 namespace {
 
-constexpr const char* kVersion = "parleyd " PARLEY_VERSION;
+std::string version_line() { return std::string("parleyd ") + base::version(); }
 
 struct Flag {
   const char* name;
@@ -49,21 +50,24 @@ constexpr Flag kFlags[] = {
      "changes"},
     {"--certificate-key", "FILE", "the key of --certificate"},
     {"--restore", "FILE",
-     "make an empty --data a cluster of this node alone with the backup in FILE, and end"}};
+     "make an empty --data a cluster of this node alone with the backup in FILE (- is standard input), and "
+     "end"}};
 
 constexpr Flag kSwitches[] = {
     {"--reset", "",
-     "empty the data folder first; the node comes back as a new one, whose vote no longer counts"},
+     "empty the data folder and start as a new node; the data is set aside unless another node has a copy"},
+    {"--set-aside", "", "move the node's data into a new subfolder of --data, and end"},
     {"--recover-alone", "",
      "a majority of the nodes is gone for good: say what is lost, make this one a cluster of its own, and "
      "end"},
+    {"--force", "", "with --recover-alone: continue even though a majority of the nodes answers"},
     {"--insecure", "",
      "listen without encryption on addresses that others can reach; with --tls: take both"}};
 
 using Texts = std::map<std::string, std::string, std::less<>>;
 
 void declare(CLI::App& app, Texts& texts, std::map<std::string, bool>& switches) {
-  app.set_version_flag("--version", kVersion);
+  app.set_version_flag("--version", version_line());
   app.footer(
       "parleyd check-config [OPTIONS] says whether settings and certificates are good, and starts nothing.");
   app.allow_extras();                  // told in our words
@@ -118,7 +122,7 @@ std::expected<Settings, Leave> read_settings(const std::vector<std::string>& arg
     help.erase(help.find_last_not_of('\n') + 1);
     return std::unexpected(Leave{0, std::move(help)});
   } catch (const CLI::CallForVersion&) {
-    return std::unexpected(Leave{0, kVersion});
+    return std::unexpected(Leave{0, version_line()});
   } catch (const CLI::ParseError& error) {
     return mistake(error.what());
   }

@@ -10,6 +10,7 @@
 
 #include "node/lone_survivor.h"
 #include "node/restore.h"
+#include "parleyd/member_probe.h"
 #include "raft/membership.h"
 #include "wal/file_system.h"
 
@@ -33,14 +34,59 @@ void tell(const Options& options, const node::Survival& survival) {
         is_own ? "This data is an older copy: the node" : fmt::format("Node {}", place.member.id.value()),
         place.index.value() - survival.end.value(), is_own ? "" : " with it");
   }
-  fmt::print("Whatever the others acknowledged after that is lost.\n");
+  fmt::print(
+      "Whatever the others acknowledged after that is lost, and so are recent files that had not reached "
+      "this "
+      "node.\n");
   std::fflush(stdout);
+}
+
+std::string describe_probed(const ProbedMember& other, std::uint64_t applied_here) {
+  if (other.peer_address.empty()) {
+    return "was not contacted, because its address is not known";
+  }
+  const std::string at = "at " + other.peer_address;
+  switch (other.state) {
+    case MemberState::unreachable:
+      return at + " does not answer";
+    case MemberState::other_cluster:
+      return at + " no longer has this cluster's data";
+    case MemberState::unidentified:
+      return at + " answers on its peer port";
+    case MemberState::running:
+      break;
+  }
+  return fmt::format("{} is running{}, and has applied entry {} (this node: {})", at,
+                     other.accepts_writes ? " and accepts writes" : "", other.applied, applied_here);
+}
+
+// Prints the state of the other members. Returns false if the recovery must not continue.
+bool check_majority_is_gone(wal::FileSystem& files, const Options& options) {
+  const auto probe = probe_cluster(files, options);
+  if (!probe) {
+    return true;  // the recovery itself reports what is wrong with the folder
+  }
+  for (const ProbedMember& other : probe->others) {
+    fmt::print("Node {} {}.\n", other.member.id.value(), describe_probed(other, probe->applied));
+  }
+  std::fflush(stdout);
+  if (!probe->has_majority() || options.force) {
+    return true;
+  }
+  fmt::print(stderr,
+             "--recover-alone: the cluster still has a majority, so a recovery would split the chat in two. "
+             "Start this node without --recover-alone, and it rejoins the others. To create a separate chat "
+             "anyway, stop the other nodes or add --force.\nNothing was changed.\n");
+  return false;
 }
 
 }  // namespace
 
 int recover_alone(const Options& options) {
   const auto files = wal::make_posix_file_system();
+  if (!check_majority_is_gone(*files, options)) {
+    return EXIT_FAILURE;
+  }
   const auto done = node::go_on_alone(*files, {.data_folder = options.data_folder, .id = options.id},
                                       [&](const node::Survival& survival) { tell(options, survival); });
   if (!done) {
@@ -48,9 +94,9 @@ int recover_alone(const Options& options) {
     return EXIT_FAILURE;
   }
   fmt::print(
-      "Node {} is a cluster of its own now, under a new id. Start it as ever, without --recover-alone. The "
-      "old "
-      "cluster's other nodes are no part of it: where one still exists, start it with --reset once, and with "
+      "Node {} is a cluster of its own now, under a new id. Start it without --recover-alone. To add a "
+      "remaining node of the old cluster, start that node once with --reset, which sets its data aside, and "
+      "with "
       "--join and the address of this node.\n",
       options.id.value());
   return EXIT_SUCCESS;

@@ -29,19 +29,41 @@ Context Keyring::for_clients() const {
   return *for_clients_;
 }
 
-std::string Keyring::objection(const Context& shown, std::int64_t now_unix_s) const {
-  if (options_.chain_file.empty()) {
-    return shown.proves(options_.page_host) ? ""
-                                            : options_.page_host +
-                                                  " (--advertise-http) is outside the domain of the "
-                                                  "cluster's authority, so browsers refuse it";
+CertificateProblem Keyring::problem() const {
+  const std::scoped_lock lock(mutex_);
+  return problem_;
+}
+
+CertificateProblem Keyring::check_files(const Credential& files, const Context& serving,
+                                        std::int64_t now_unix_s) const {
+  // Clients that accept the chain in use also accept a renewal that leaves out the same root.
+  const std::string roots = authority_.credential().chain_pem + (from_files_ ? from_files_->chain_pem : "");
+  CertificateProblem found = verify_chain(files, roots, now_unix_s);
+  if (found.kind < ProblemKind::wrong_name && !serving.proves(options_.page_host)) {
+    found = {ProblemKind::wrong_name, "is not for " + options_.page_host + " (--advertise-http)"};
   }
-  if (shown.own().expires_unix_s < now_unix_s) {
-    return "the certificate in " + options_.chain_file + " has expired";
+  if (found.kind != ProblemKind::none) {
+    found.text.insert(0, "the certificate in " + options_.chain_file + " ");
   }
-  return shown.proves(options_.page_host) ? ""
-                                          : "the certificate in " + options_.chain_file + " is not for " +
-                                                options_.page_host + " (--advertise-http)";
+  return found;
+}
+
+CertificateProblem Keyring::check_in_use(std::int64_t now_unix_s) const {
+  if (const std::string dates = check_dates(authority_.credential().chain_pem, now_unix_s); !dates.empty()) {
+    return {ProblemKind::invalid_cluster_ca,
+            "the cluster's authority in " + certificate_file(options_.folder) + " " + dates +
+                ", so nodes and clients reject its certificates; correct this machine's clock, or create a "
+                "new authority with `parley cluster init-tls`"};
+  }
+  if (from_files_) {
+    return check_files(*from_files_, for_clients(), now_unix_s);
+  }
+  if (!for_clients().proves(options_.page_host)) {
+    return {ProblemKind::wrong_name, options_.page_host +
+                                         " (--advertise-http) is outside the domain of the cluster's "
+                                         "authority, so browsers refuse it"};
+  }
+  return {};
 }
 
 Result<void> Keyring::renew(std::int64_t now_unix_s) {
@@ -67,11 +89,14 @@ Result<bool> Keyring::refresh(std::int64_t now_unix_s) {
       return std::unexpected(renewed.error());
     }
   }
-  if (options_.chain_file.empty()) {
-    return false;
-  }
-  auto is_new = take_files(now_unix_s);
+  auto is_new = options_.chain_file.empty() ? Result<bool>(false) : take_files(now_unix_s);
   are_files_refused_ = !is_new.has_value();
+  if (!is_new && !from_files_) {
+    return is_new;  // no certificate is in use yet
+  }
+  CertificateProblem found = check_in_use(now_unix_s);
+  const std::scoped_lock lock(mutex_);
+  problem_ = std::move(found);
   return is_new;
 }
 
@@ -87,10 +112,14 @@ Result<bool> Keyring::take_files(std::int64_t now_unix_s) {
   if (!context) {
     return std::unexpected(options_.chain_file + " with " + options_.key_file + ": " + context.error());
   }
-  // At the start any is better than none: the other nodes need this one.
-  if (const std::string why = objection(*context, now_unix_s);
-      !why.empty() && from_files_ && objection(for_clients(), now_unix_s).empty()) {
-    return std::unexpected(why);
+  // At startup any certificate is better than none, because the other nodes need this one. Later, a
+  // certificate never replaces a better one. The files are checked at every refresh, so a renewal is used
+  // once it is valid.
+  if (from_files_) {
+    const CertificateProblem of_new = check_files(*credential, *context, now_unix_s);
+    if (of_new.kind > check_files(*from_files_, for_clients(), now_unix_s).kind) {
+      return std::unexpected(of_new.text);
+    }
   }
   from_files_ = *credential;
   const std::scoped_lock lock(mutex_);

@@ -14,6 +14,7 @@
 
 #include "tls/authority.h"
 #include "tls/context.h"
+#include "tls/verify.h"
 
 namespace parley::tls {
 
@@ -35,8 +36,8 @@ class Keyring {
   [[nodiscard]] Context for_peers() const;
   [[nodiscard]] Context for_clients() const;
 
-  // Why browsers would refuse it; empty: they would not.
-  [[nodiscard]] std::string objection(const Context& shown, std::int64_t now_unix_s) const;
+  // The most severe problem with the certificates in use, as of the last refresh().
+  [[nodiscard]] CertificateProblem problem() const;
 
   // True: the organisation's files hold another certificate, which is shown from now on. After an error the
   // one before is still shown.
@@ -50,6 +51,9 @@ class Keyring {
  private:
   [[nodiscard]] Result<void> renew(std::int64_t now_unix_s);
   [[nodiscard]] Result<bool> take_files(std::int64_t now_unix_s);
+  [[nodiscard]] CertificateProblem check_files(const Credential& files, const Context& serving,
+                                               std::int64_t now_unix_s) const;
+  [[nodiscard]] CertificateProblem check_in_use(std::int64_t now_unix_s) const;
 
   const KeyringOptions options_;
   const Authority authority_;
@@ -59,6 +63,7 @@ class Keyring {
   mutable std::mutex mutex_;
   std::optional<Context> for_peers_;  // both guarded by mutex_, and there once it is open
   std::optional<Context> for_clients_;
+  CertificateProblem problem_;  // guarded by mutex_
 };
 
 }  // namespace parley::tls

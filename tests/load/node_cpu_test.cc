@@ -3,8 +3,12 @@
 
 #include <gtest/gtest.h>
 
+#include "base/metric_text.h"
+
 namespace parley::load {
 namespace {
+
+using base::find_metric;
 
 constexpr const char* kMetrics =
     "# HELP process_cpu_seconds_total Time on a processor.\n"
@@ -19,6 +23,11 @@ TEST(FindMetric, ByItsWholeName) {
   EXPECT_EQ(find_metric(kMetrics, "process_cpu"), std::nullopt);
   EXPECT_EQ(find_metric(kMetrics, "parley_term"), std::nullopt);
   EXPECT_EQ(find_metric("", "parley_term"), std::nullopt);
+}
+
+TEST(FindMetric, ReturnsTheFirstLabel) {
+  EXPECT_EQ(base::find_metric_label(kMetrics, "parley_role"), "leader");
+  EXPECT_EQ(base::find_metric_label(kMetrics, "parley_term"), "");
 }
 
 TEST(CpuTimeBetween, ANodeThatBeganAnewMakesItUnknown) {

@@ -24,6 +24,9 @@ from nodes import PATIENCE_S, Cluster, Refused, free_port, wait_until  # noqa: E
 BUILD = Path(os.environ["PARLEY_BINARY_DIR"])
 PASSWORD = "correct horse battery"
 NEW_KEY = ("-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes")
+NOBODY = 65534  # the id of a user and a group that stand in for the service's
+
+needs_root = unittest.skipUnless(os.geteuid() == 0, "needs root")
 
 
 def request_id() -> str:

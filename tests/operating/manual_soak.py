@@ -88,10 +88,13 @@ class Manual(Ground):
 
     def back_up_and_restore(self) -> None:
         self.step("on any machine, while people chat", self.nodes[4])
+        self.nodes[4].sh("sleep 1")  # the file's name has the time in seconds
+        self.step("on any machine, while people chat", self.nodes[4])
         self.laptop.sh("parley send alice after the backup")
-        shutil.copy(self.nodes[4].root / "var/backups/parley.backup", self.nodes[1].root / "var/backups")
+        _, backup = sorted(self.nodes[4].root.glob("var/backups/parley-*.backup"))
+        shutil.copy(backup, self.nodes[1].root / "var/backups")
         self.step("on every machine, before a restore", *self.nodes.values())
-        self.step("on the first machine, with the backup", self.nodes[1])
+        self.step("on the first machine, with the path of the backup in BACKUP", self.nodes[1], BACKUP=f"/var/backups/{backup.name}")
         self.step("on every machine, after a restore; all but the first have `join`, and none has `cluster`", *self.nodes.values())
         self.expect_all_vote()
 

@@ -67,7 +67,7 @@ class Monitoring(Ground):
         end(cluster, 3, kill=True)
         self.expect({"NodeDown"}, {("majority", "warning"), ("ports", "wrong")})
         self.assertIn("parley cluster replace 3", self.parley("cluster", "doctor", "--data", "n1", code=1))
-        self.command(BUILD / "parleyd", "--id", 3, "--data", "n3", "--recover-alone")
+        self.command(BUILD / "parleyd", "--id", 3, "--data", "n3", "--recover-alone", "--force")
         cluster.launch(3)
         self.expect({"TwoClusters", "CertificateExpires"}, {("majority", "warning"), ("nodes", "wrong"), ("certificates", "warning")})
         end(cluster, 3, kill=True)

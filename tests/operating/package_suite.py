@@ -19,6 +19,10 @@ class Package(Ground):
         package = self.pack()
         self.assertRegex(self.command("dpkg-deb", "--field", package, "Depends"), "adduser.*libssl3")
         self.command("dpkg-deb", "--raw-extract", package, "root")
+        version = self.command("root/usr/bin/parleyd", "--version").split()[1]
+        self.assertEqual(self.command("dpkg-deb", "--field", package, "Version").strip(), version)
+        (self.folder / "changelog").write_bytes(gzip.decompress((self.folder / "root/usr/share/doc/parley/changelog.gz").read_bytes()))
+        self.assertEqual(self.command("dpkg-parsechangelog", "--file", "changelog", "--show-field", "Version").strip(), version)
         for file in ("DEBIAN/conffiles", "DEBIAN/postinst", "etc/parley/parleyd.toml", "lib/systemd/system/parleyd.service",
                      "usr/share/man/man8/parleyd.8.gz", "usr/share/parley/alerts.yml", "usr/share/doc/parley/copyright"):
             self.assertTrue((self.folder / "root" / file).is_file(), file)

@@ -104,6 +104,27 @@ TEST_F(DataFolder, IsLeftAloneWhileAnotherProcessWorksOnIt) {
   EXPECT_TRUE(empty());
 }
 
+TEST_F(DataFolder, KeepsEverythingThatIsSetAside) {
+  fs::create_directories(path_ / "blobs/0a");
+  const std::vector<std::string> names = {kSegment, "state.db", "state.db-wal", "blobs/0a/0a1b"};
+  for (const std::string& name : names) {
+    put(name);
+  }
+  const auto first = set_data_folder_aside(*files_, path_.string() + "/");
+  ASSERT_TRUE(first) << first.error();
+  EXPECT_EQ(set_data_folder_aside(*files_, path_), "");
+  put("state.db");
+  const auto second = set_data_folder_aside(*files_, path_);
+  ASSERT_TRUE(second) << second.error();
+  ASSERT_TRUE(empty());
+  EXPECT_NE(*first, *second);
+  EXPECT_TRUE(fs::exists(*second + "/state.db"));
+  for (const std::string& name : names) {
+    EXPECT_TRUE(fs::exists(*first + "/" + name)) << name;
+    EXPECT_FALSE(fs::exists(path_ / name)) << name;
+  }
+}
+
 TEST_F(DataFolder, MayBeMissing) { EXPECT_TRUE(empty_data_folder(*files_, path_ / "absent")); }
 
 TEST_F(DataFolder, ThatOtherMachinesMayHaveIsToldButNotRefused) {

@@ -1,14 +1,14 @@
-#include "client/look.h"
+#include "tls/look.h"
 
 #include "tls/line.h"
 
-namespace parley::client {
+namespace parley::tls {
 
 std::expected<std::string, std::string> look_at(const base::Address& node, const std::string& path,
                                                 std::chrono::steady_clock::time_point deadline) {
-  auto line = tls::Line::connect(node, deadline);
-  if (line && !line->secure(tls::Context::looking(), node.host)) {
-    line = tls::Line::connect(node, deadline);
+  auto line = Line::connect(node, deadline);
+  if (line && !line->secure(Context::looking(), node.host)) {
+    line = Line::connect(node, deadline);
   }
   const auto answer =
       line ? line->ask("GET " + path + " HTTP/1.0\r\nHost: " + base::to_string(node) + "\r\n\r\n")
@@ -24,4 +24,4 @@ std::expected<std::string, std::string> look_at(const base::Address& node, const
   return answer->substr(end + kEndOfHead.size());
 }
 
-}  // namespace parley::client
+}  // namespace parley::tls

@@ -8,11 +8,11 @@
 
 #include "base/address.h"
 
-namespace parley::client {
+namespace parley::tls {
 
 // The body of GET `path`, whatever the status. The error is for people: "nobody answers there".
 [[nodiscard]] std::expected<std::string, std::string> look_at(const base::Address& node,
                                                               const std::string& path,
                                                               std::chrono::steady_clock::time_point deadline);
 
-}  // namespace parley::client
+}  // namespace parley::tls

@@ -1,0 +1,54 @@
+#include "parleyd/folder_owner.h"
+
+#include <grp.h>
+#include <linux/securebits.h>
+#include <pwd.h>
+#include <sys/fsuid.h>
+#include <sys/prctl.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <utility>
+
+#include "base/whole_file.h"
+
+namespace parley::parleyd {
+
+std::optional<FolderOwner> other_owner_of(const std::string& folder) {
+  struct stat about{};
+  if (::geteuid() != 0 || ::stat(folder.c_str(), &about) != 0 || about.st_uid == 0) {
+    return std::nullopt;
+  }
+  const passwd* const account = ::getpwuid(about.st_uid);
+  return FolderOwner{.user = about.st_uid,
+                     .group = about.st_gid,
+                     .name = account != nullptr ? account->pw_name : std::to_string(about.st_uid)};
+}
+
+// Unlike a chown afterwards, this leaves no file of root's behind if the process is killed.
+std::expected<void, std::string> create_files_as(const FolderOwner& owner) {
+  // Without this bit setfsuid() drops root's file permissions. If a container forbids setting the bit, the
+  // process continues with the owner's permissions.
+  ::prctl(PR_SET_SECUREBITS, ::prctl(PR_GET_SECUREBITS) | SECBIT_NO_SETUID_FIXUP);
+  ::setfsgid(owner.group);
+  ::setfsuid(owner.user);
+  // setfsuid() reports no errors, but returns the previous value.
+  if (std::cmp_not_equal(static_cast<uid_t>(::setfsuid(owner.user)), owner.user)) {
+    return std::unexpected("cannot create files as " + owner.name +
+                           ", who owns the data folder; run parleyd as that user");
+  }
+  return {};
+}
+
+std::expected<void, std::string> switch_user(const FolderOwner& owner) {
+  const passwd* const account = ::getpwuid(owner.user);
+  const gid_t group = account != nullptr ? account->pw_gid : owner.group;
+  const int groups_set =
+      account != nullptr ? ::initgroups(owner.name.c_str(), group) : ::setgroups(0, nullptr);
+  if (groups_set != 0 || ::setgid(group) != 0 || ::setuid(owner.user) != 0) {
+    return base::file_trouble("switch to the user", owner.name);
+  }
+  return {};
+}
+
+}  // namespace parley::parleyd

@@ -1,0 +1,29 @@
+// An operator often runs parleyd as root on a data folder that belongs to the service's user. These functions
+// make the process behave as that user. Call them on the main thread before any other thread starts.
+#pragma once
+
+#include <sys/types.h>
+
+#include <expected>
+#include <optional>
+#include <string>
+
+namespace parley::parleyd {
+
+struct FolderOwner {
+  uid_t user = 0;
+  gid_t group = 0;
+  std::string name;  // the number, if the user has no name
+};
+
+// Returns the owner of `folder` if this process runs as root and the folder belongs to another user.
+[[nodiscard]] std::optional<FolderOwner> other_owner_of(const std::string& folder);
+
+// Files that the process creates from now on belong to `owner`. The process keeps root's permissions, so it
+// can still read a backup that belongs to root.
+[[nodiscard]] std::expected<void, std::string> create_files_as(const FolderOwner& owner);
+
+// Gives up root's permissions permanently, and takes those of `owner` and the owner's groups.
+[[nodiscard]] std::expected<void, std::string> switch_user(const FolderOwner& owner);
+
+}  // namespace parley::parleyd

@@ -1,0 +1,158 @@
+#include "parleyd/member_probe.h"
+
+#include <algorithm>
+#include <chrono>
+#include <filesystem>
+#include <future>
+#include <random>
+#include <utility>
+
+#include "base/hex.h"
+#include "base/metric_text.h"
+#include "chat/reader.h"
+#include "node/snapshot_files.h"
+#include "raft/membership.h"
+#include "tls/line.h"
+#include "tls/look.h"
+#include "wal/log.h"
+#include "wal/segment.h"
+
+namespace parley::parleyd {
+namespace {
+
+constexpr std::chrono::seconds kProbeTimeout(3);
+
+struct StoredState {
+  std::string cluster_id;
+  std::uint64_t applied = 0;
+  std::vector<chat::NodeAddresses> addresses;
+};
+
+std::optional<wal::Recovered> read_log(wal::FileSystem& files, const std::string& folder) {
+  const auto names = files.list(folder);
+  const auto is_segment = [](const std::string& name) {
+    return wal::parse_segment_file_name(name).has_value();
+  };
+  if (!names || std::ranges::none_of(*names, is_segment)) {
+    return std::nullopt;  // opening would create a log
+  }
+  auto opened = wal::Log::open(files, folder, {.seed = std::random_device()(), .prepares_in_thread = false});
+  return opened ? std::optional(std::move(opened->recovered)) : std::nullopt;
+}
+
+StoredState read_state(const std::string& path) {
+  const auto reader = chat::Reader::open({.path = path, .vfs = {}});
+  if (!reader || !(*reader)->begin()) {
+    return {};
+  }
+  return {.cluster_id = base::to_string((*reader)->cluster_id()),
+          .applied = (*reader)->applied().value(),
+          .addresses = (*reader)->nodes().value_or(std::vector<chat::NodeAddresses>())};
+}
+
+// A node answers a TLS handshake even if it does not use TLS. A frozen process, or a port forwarder with no
+// node behind it, only accepts the connection.
+bool peer_port_answers(const base::Address& address) {
+  auto line = tls::Line::connect(address, std::chrono::steady_clock::now() + kProbeTimeout);
+  if (!line) {
+    return false;
+  }
+  const auto secured = line->secure(tls::Context::looking(), address.host);
+  return secured || secured.error().kind != tls::Failure::Kind::gone;
+}
+
+std::string fetch_metrics(const base::Address& address) {
+  return tls::look_at(address, "/metrics", std::chrono::steady_clock::now() + kProbeTimeout).value_or("");
+}
+
+ProbedMember probe_member(const raft::Member& member, const StoredState& stored, const Options& options) {
+  ProbedMember probed{.member = member};
+  std::string client_address;
+  if (const auto announced = std::ranges::find(stored.addresses, member.id, &chat::NodeAddresses::node);
+      announced != stored.addresses.end()) {
+    probed.peer_address = announced->peer_address;
+    client_address = announced->client_address;
+  }
+  if (const auto listed = std::ranges::find(options.cluster, member.id, &ListedPeer::id);
+      listed != options.cluster.end()) {
+    probed.peer_address = base::to_string(listed->address);
+  }
+  const auto peer = base::parse_address(probed.peer_address);
+  if (!peer) {
+    return probed;
+  }
+  // The loopback address of another machine cannot be reached from here.
+  const auto client = base::parse_address(client_address);
+  const std::string metrics =
+      client && (peer->is_loopback() || !client->is_loopback()) ? fetch_metrics(*client) : "";
+  if (!base::find_metric(metrics, "parley_term")) {
+    probed.state = peer_port_answers(*peer) ? MemberState::unidentified : MemberState::unreachable;
+  } else if (base::find_metric_label(metrics, "parley_cluster_info") != stored.cluster_id) {
+    probed.state = MemberState::other_cluster;
+  } else {
+    probed.state = MemberState::running;
+    probed.accepts_writes = base::find_metric(metrics, "parley_writable") == 1;
+    probed.is_healthy = base::find_metric(metrics, "parley_trouble") == 0 &&
+                        base::find_metric(metrics, "parley_lacking_chunks") == 0;
+    probed.applied =
+        static_cast<std::uint64_t>(base::find_metric(metrics, "parley_applied_index").value_or(0));
+  }
+  return probed;
+}
+
+}  // namespace
+
+bool ClusterProbe::has_majority() const {
+  const auto is_available = [this](const raft::Member& voter) {
+    const auto other = std::ranges::find(others, voter, &ProbedMember::member);
+    return other == others.end() ? !has_lost_log : other->answers();
+  };
+  const auto has_quorum = [&](const std::vector<raft::Member>& voters) {
+    return voters.empty() || 2 * std::ranges::count_if(voters, is_available) > std::ssize(voters);
+  };
+  // The members may have changed since this node stopped, so a member that accepts writes is proof enough.
+  return std::ranges::any_of(others, &ProbedMember::accepts_writes) ||
+         (std::ranges::any_of(others, &ProbedMember::answers) && has_quorum(configuration.voters) &&
+          has_quorum(configuration.outgoing_voters));
+}
+
+const ProbedMember* ClusterProbe::complete_copy() const {
+  const auto found = std::ranges::find_if(others, [this](const ProbedMember& other) {
+    return other.accepts_writes && other.is_healthy && other.applied >= applied;
+  });
+  return found == others.end() ? nullptr : &*found;
+}
+
+std::optional<ClusterProbe> probe_cluster(wal::FileSystem& files, const Options& options) {
+  const std::string& folder = options.data_folder;
+  const auto recovered = read_log(files, folder + "/log");
+  if (!recovered) {
+    return std::nullopt;
+  }
+  const raft::RecoveredLog& log = recovered->log;
+  const std::string& state_file = log.compaction.state_file;
+  const StoredState stored =
+      read_state(folder + "/" + (state_file.empty() ? node::kFirstStateFile : state_file));
+  std::error_code ignored;
+  ClusterProbe probe{.configuration = log.configurations.empty() ? log.compaction.configuration
+                                                                 : log.configurations.back().configuration,
+                     .self = {options.id, recovered->incarnation},
+                     .has_lost_log = std::filesystem::exists(folder + "/" + node::kBeginAnewFile, ignored),
+                     .applied = stored.applied};
+  std::vector<std::future<ProbedMember>> probes;
+  for (const raft::Member& member : raft::all_members(probe.configuration)) {
+    if (member.incarnation == probe.self.incarnation && member != probe.self) {
+      return std::nullopt;  // --id names another node than the folder's
+    }
+    if (member != probe.self) {
+      probes.push_back(
+          std::async(std::launch::async, [&, member] { return probe_member(member, stored, options); }));
+    }
+  }
+  for (auto& pending : probes) {
+    probe.others.push_back(pending.get());
+  }
+  return probe;
+}
+
+}  // namespace parley::parleyd

@@ -1,0 +1,112 @@
+#include "parleyd/set_aside.h"
+
+#include <fmt/chrono.h>
+#include <fmt/format.h>
+
+#include <cerrno>
+#include <ctime>
+#include <set>
+#include <system_error>
+
+#include "blobs/store.h"
+
+namespace parley::parleyd {
+namespace {
+
+using Path = std::filesystem::path;
+
+wal::DiskResult<void> as_disk_result(const char* operation, const Path& path, const std::error_code& error) {
+  if (error) {
+    return std::unexpected(
+        wal::DiskError{.operation = operation, .path = path, .errno_value = error.value()});
+  }
+  return {};
+}
+
+std::string unused_aside_name(const Path& data_folder) {
+  const std::string stem =
+      fmt::format("{}{:%Y%m%d-%H%M%S}", kSetAsidePrefix, fmt::gmtime(std::time(nullptr)));
+  std::string name = stem;
+  std::error_code ignored;
+  for (int attempt = 2; exists(data_folder / name, ignored); ++attempt) {
+    name = fmt::format("{}-{}", stem, attempt);
+  }
+  return name;
+}
+
+// Replaces the empty folder `aside`/blobs by a link to a new folder on the disk that holds the blobs.
+wal::DiskResult<void> link_to_blob_disk(wal::FileSystem& files, const Path& aside) {
+  const Path store = aside.parent_path() / blobs::kFolder;
+  if (auto made = wal::make_durable_folder(files, store / aside.filename()); !made) {
+    return made;
+  }
+  const Path link = aside / blobs::kFolder;
+  std::error_code error;
+  std::filesystem::remove(link, error);
+  if (!error) {
+    std::filesystem::create_directory_symlink(Path("..") / blobs::kFolder / aside.filename(), link, error);
+  }
+  return as_disk_result("link", link, error);
+}
+
+wal::DiskResult<void> move_by_copying(wal::FileSystem& files, const Path& from, const Path& to) {
+  std::error_code error;
+  std::filesystem::copy_file(from, to, error);
+  if (error) {
+    return as_disk_result("copy", from, error);
+  }
+  const auto copy = files.open(to);
+  if (!copy) {
+    return std::unexpected(copy.error());
+  }
+  auto done = (*copy)->sync_data();
+  if (done) {
+    done = files.sync_folder(to.parent_path());
+  }
+  return done ? files.remove(from) : done;
+}
+
+wal::DiskResult<void> move_entry(wal::FileSystem& files, const Path& from, const Path& to,
+                                 const Path& aside) {
+  auto done = files.rename(from, to);
+  if (done || done.error().errno_value != EXDEV) {
+    return done;
+  }
+  if (to.parent_path() != aside / blobs::kFolder) {
+    return move_by_copying(files, from, to);  // a log on its own disk, which is small enough to copy
+  }
+  done = link_to_blob_disk(files, aside);
+  return done ? files.rename(from, to) : done;
+}
+
+}  // namespace
+
+std::expected<std::filesystem::path, std::string> move_aside(wal::FileSystem& files, const Path& data_folder,
+                                                             const std::vector<Path>& entries) {
+  const Path aside = data_folder / unused_aside_name(data_folder);
+  auto done = wal::make_durable_folder(files, aside);
+  std::set<Path> targets = {aside};
+  std::set<Path> sources;
+  for (const Path& entry : entries) {
+    const Path to = aside / entry.lexically_relative(data_folder);
+    sources.insert(entry.parent_path());
+    if (done && targets.insert(to.parent_path()).second) {
+      done = wal::make_durable_folder(files, to.parent_path());
+    }
+    if (done) {
+      done = move_entry(files, entry, to, aside);
+    }
+  }
+  for (const auto* folders : {&targets, &sources}) {
+    for (const Path& folder : *folders) {
+      done = done ? files.sync_folder(folder) : done;
+    }
+  }
+  if (!done) {
+    return std::unexpected(fmt::format("cannot move the data to {}: {}; nothing was deleted", aside.string(),
+                                       done.error().describe()));
+  }
+  return aside;
+}
+
+}  // namespace parley::parleyd

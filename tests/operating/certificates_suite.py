@@ -1,0 +1,98 @@
+#!/usr/bin/env python3
+"""check-config, doctor and a running node judge certificates as clients and the service will see them."""
+import json
+import os
+import shutil
+import ssl
+import subprocess
+import unittest
+
+from ground import BUILD, NEW_KEY, NOBODY, PATIENCE_S, Cluster, Ground, logged, needs_root, wait_until
+
+CA = "basicConstraints=critical,CA:TRUE"
+SETTINGS = ("--tls", "tls", "--data", "n1", "--certificate", "chain.pem", "--certificate-key", "key.pem")
+
+
+class Certificates(Ground):
+    def setUp(self) -> None:
+        super().setUp()
+        (self.folder / "root").mkdir()
+        self.command("openssl", "req", "-x509", *NEW_KEY, "-keyout", "root/authority.key", "-out", "root/authority.crt", "-subj", "/CN=Root")
+        for name, days in (("issuer", 60), ("expired-issuer", -1)):
+            (self.folder / name).mkdir()
+            self.certify(f"{name}/authority", "root", name, days, "DNS:ca.example.org", CA)
+
+    def install(self, issuer: str = "issuer", with_issuer: bool = True, starts: str = "-1h", usage: str = "serverAuth") -> str:
+        """Writes a new certificate to the files that SETTINGS names, and returns it."""
+        request = self.command("openssl", "req", *NEW_KEY, "-keyout", "new.key", "-subj", "/CN=chat",
+                               "-addext", "subjectAltName=IP:127.0.0.1", "-addext", f"extendedKeyUsage={usage}")
+        leaf = self.command("faketime", "-f", starts, "openssl", "x509", "-req", "-CA", f"{issuer}/authority.crt",
+                            "-CAkey", f"{issuer}/authority.key", "-copy_extensions", "copy", "-days", 30, stdin=request)
+        (self.folder / "chain.pem").write_text(leaf + ((self.folder / issuer / "authority.crt").read_text() if with_issuer else ""))
+        shutil.move(self.folder / "new.key", self.folder / "key.pem")
+        return leaf
+
+    def check_config(self, code: int, settings: tuple[str, ...] = SETTINGS) -> str:
+        """Returns the errors and warnings."""
+        done = subprocess.run([BUILD / "parleyd", "check-config", *settings], cwd=self.folder, capture_output=True, text=True, timeout=PATIENCE_S)
+        self.assertEqual(done.returncode, code, done.stderr)
+        return done.stderr
+
+    def start_node(self) -> Cluster:
+        cluster = self.cluster(1, tls=True)
+        cluster.flags[1] += ["--certificate", self.folder / "chain.pem", "--certificate-key", self.folder / "key.pem"]
+        cluster.launch(1)
+        logged(cluster, 1, "ready: ")
+        return cluster
+
+    def expect_doctor(self, health: str, words: str) -> None:
+        def agrees() -> bool:
+            findings = map(json.loads, self.parley("--json", "cluster", "doctor", "--data", "n1", code=None).splitlines())
+            return any((each["subject"], each["health"]) == ("certificates", health) and words in each["what"] for each in findings)
+        wait_until(agrees, f"doctor reports {health}: {words}", 30)
+
+    def test_check_config_verifies_the_chain(self) -> None:
+        self.parley("cluster", "init-tls", "tls")
+        self.install()
+        self.assertEqual(self.check_config(0), "")
+        for flaw, code, words in (({"starts": "+3d"}, 1, "is not valid yet"), ({"issuer": "expired-issuer"}, 1, 'expired-issuer" has expired'),
+                                  ({"usage": "clientAuth"}, 1, "purpose"), ({"with_issuer": False}, 0, "comes without its issuer")):
+            with self.subTest(flaw):
+                self.install(**flaw)
+                self.assertIn(words, self.check_config(code))
+
+    def test_a_worse_renewal_does_not_replace_the_certificate(self) -> None:
+        good = self.install()
+        cluster = self.start_node()
+
+        def shown() -> str:
+            return ssl.get_server_certificate(("127.0.0.1", cluster.client[1]))
+
+        for flaw, words in (({"starts": "+3d"}, "is not valid yet"), ({"with_issuer": False}, "comes without its issuer")):
+            self.install(**flaw)
+            logged(cluster, 1, words)
+            self.assertEqual(shown(), good)
+        renewed = self.install()
+        wait_until(lambda: shown() == renewed, "the good renewal is in use")
+
+    @needs_root
+    def test_check_config_as_root_reads_the_files_as_the_service(self) -> None:
+        self.folder.chmod(0o755)
+        for name in ("n1", "tls"):
+            (self.folder / name).mkdir()
+            os.chown(self.folder / name, NOBODY, NOBODY)
+        self.parley("cluster", "init-tls", "tls")
+        self.install()
+        (self.folder / "chain.pem").chmod(0o644)
+        self.assertIn("cannot read key.pem", self.check_config(1))
+        os.chown(self.folder / "key.pem", 0, NOBODY)
+        (self.folder / "key.pem").chmod(0o640)
+        self.assertEqual(self.check_config(0), "")
+
+    def test_check_config_verifies_the_dates_of_the_cluster_authority(self) -> None:
+        self.command("faketime", "-f", "+1y", BUILD / "parley", "cluster", "init-tls", "tls")
+        self.assertIn("tls/authority.crt is not valid yet", self.check_config(1, ("--tls", "tls")))
+
+
+if __name__ == "__main__":
+    unittest.main()

@@ -1,0 +1,155 @@
+#!/usr/bin/env python3
+"""An operator's commands do no silent harm: --recover-alone, --reset, backups, and running them as root or from cron."""
+import json
+import os
+import pty
+import subprocess
+import unittest
+from pathlib import Path
+
+from ground import (BUILD, NOBODY, PATIENCE_S, Cluster, Ground, begin, end, free_port, inbox, logged, needs_root, register,
+                    send, wait_until)
+
+
+class Safeguards(Ground):
+    def chat(self, count: int) -> tuple[Cluster, str]:
+        """A running cluster in which every node has one message. Returns it with the recipient's token."""
+        cluster = self.cluster(count)
+        cluster.start()
+        token = register(cluster)
+        send(cluster, token, ["kept"])
+        for node in cluster.ids:
+            inbox(cluster, token, node)
+        return cluster, token
+
+    def shell(self, script: str, code: int = 0) -> str:
+        """Returns both output streams. The script finds the programs in its PATH."""
+        return self.command("bash", "-eo", "pipefail", "-c", f'exec 2>&1; PATH="$0:$PATH"; {script}', BUILD, code=code)
+
+    def mount_disk(self, folder: Path) -> None:
+        folder.mkdir(parents=True)
+        if subprocess.run(["mount", "-t", "tmpfs", "-o", "mode=700", "tmpfs", folder], capture_output=True).returncode != 0:
+            self.skipTest("cannot mount a file system")
+        self.addCleanup(subprocess.run, ["umount", "--lazy", folder], check=True)
+
+    def test_recover_alone_refuses_until_the_majority_is_gone(self) -> None:
+        cluster, token = self.chat(3)
+        recover = "parleyd --id 3 --data n3 --recover-alone"
+        end(cluster, 3)
+        said = self.shell(recover, code=1)
+        self.assertIn(f"Node 1 at 127.0.0.1:{cluster.peer[1]} is running", said)
+        self.assertIn("still has a majority", said)
+        self.shell("cp -a n3 copy; parleyd --id 3 --data copy --recover-alone --force")
+        # Node 1 is now a majority only together with node 3, and its client port is no longer the known one.
+        cluster.stop()
+        cluster.client[1] = free_port()
+        cluster.launch(1)
+        wait_until(lambda: "NO_NODE" not in self.shell("parley --json cluster status --data n1 && echo || echo NO_NODE"), "node 1 runs")
+        self.assertIn("answers on its peer port", self.shell(recover, code=1))
+        end(cluster, 1)
+        said = self.shell(recover)
+        self.assertRegex(said, r"(?s)Node 1 .* does not answer.*Node 2 .* does not answer.* is lost.*is a cluster of its own now")
+        begin(cluster, 3)
+        self.assertEqual(inbox(cluster, token, 3), ["kept"])
+
+    def test_reset_deletes_only_what_a_running_cluster_has(self) -> None:
+        cluster, token = self.chat(3)
+        end(cluster, 3)
+        send(cluster, token, ["while it was away"])
+        inbox(cluster, token, 2)
+        cluster.flags[3] = ["--reset"]
+        cluster.launch(3)
+        logged(cluster, 3, "has a complete copy")
+        self.assertEqual(list(self.folder.glob("n3/set-aside-*")), [])
+        end(cluster, 3, kill=True)
+        cluster.stop()
+        cluster.flags[1] = ["--reset"]
+        cluster.launch(1)
+        logged(cluster, 1, f"the data was moved to {self.folder}/n1/set-aside-")
+
+    def test_the_only_copy_survives_a_reset_and_can_be_started(self) -> None:
+        cluster, token = self.chat(1)
+        cluster.stop()
+        cluster.flags[1] = ["--reset"]
+        cluster.start()
+        register(cluster)  # the name is free again
+        cluster.stop()
+        aside, = self.folder.glob("n1/set-aside-*")
+        cluster.flags[1] = ["--data", aside]
+        cluster.start()
+        self.assertEqual(inbox(cluster, token), ["kept"])
+
+    @needs_root
+    def test_a_restore_as_root_onto_mounted_disks_belongs_to_the_service(self) -> None:
+        data = self.folder / "n1"
+        for folder in (data, data / "blobs"):
+            self.mount_disk(folder)
+            os.chown(folder, NOBODY, NOBODY)
+        cluster = self.cluster(1)
+        self.shell(f"install -m 600 {Path(__file__).parents[1]}/released/format-2.backup old; parleyd --data n1 --restore old")
+        cluster.start()
+        cluster.stop()
+        self.assertEqual([path for path in data.rglob("*") if path.lstat().st_uid != NOBODY], [])
+        blob, = data.glob("blobs/??/*")
+        self.shell("parleyd --data n1 --set-aside")
+        self.assertFalse(blob.exists())
+        aside, = data.glob("set-aside-*")
+        self.assertEqual((aside / blob.relative_to(data)).stat().st_dev, (data / "blobs").stat().st_dev)
+        self.shell("parleyd --data n1 --restore - <old")
+        self.assertTrue(blob.exists())
+        self.assertEqual([path for path in data.rglob("*") if path.lstat().st_uid != NOBODY], [])
+
+    def test_a_backup_streams(self) -> None:
+        cluster, token = self.chat(1)
+        send(cluster, token, [os.urandom(8_000).hex() for _ in range(40)])  # more than a pipe holds
+        backup = "parley cluster backup --data n1"
+        for script in (f"{backup} - | cat >out", f"{backup} /dev/stdout | cat >out", f"{backup} /dev/stdout >out",
+                       f"{backup} /dev/fd/3 3>out", f"mkfifo fifo; timeout 60 cat fifo >out & {backup} fifo; wait"):
+            with self.subTest(script):
+                self.shell(f"rm -f out; {script}; parley cluster backup --verify - <out")
+        self.assertFalse((self.folder / "-").exists())
+        self.assertEqual(json.loads(self.shell(f"{backup} --json - >out"))["file"], "-")
+        self.assertIn("Broken pipe", self.shell(f"{backup} - | true", code=2))
+        self.assertIn("No space left", self.shell(f"{backup} - >/dev/full", code=2))
+        controller, terminal = pty.openpty()
+        self.addCleanup(os.close, controller)
+        self.addCleanup(os.close, terminal)
+        refused = subprocess.run([BUILD / "parley", *backup.split()[1:], "-"], cwd=self.folder, stdout=terminal,
+                                 stderr=subprocess.PIPE, timeout=PATIENCE_S)
+        self.assertIn(b"is a terminal", refused.stderr)
+
+    def test_a_backup_without_a_majority_warns_or_fails(self) -> None:
+        cluster, _ = self.chat(2)
+        self.shell("parley cluster backup fresh --data n1 --require-majority")
+        end(cluster, 2, kill=True)
+        self.shell("parley cluster backup none --data n1 --require-majority", code=3)
+        self.assertEqual(list(self.folder.glob("none*")), [])
+        self.assertIn("warning", self.shell("parley cluster backup text --data n1 >/dev/null"))
+        warning = json.loads(self.shell("parley cluster backup json --data n1 --json >/dev/null"))["warning"]
+        self.assertEqual(warning["reason"], "STALE_BACKUP")
+
+    def test_operators_commands_need_no_profile(self) -> None:
+        self.chat(1)
+        (self.folder / "parley").mkdir()
+        (self.folder / "parley/default.toml").write_text("not TOML")
+        for environment in ("-u HOME -u XDG_CONFIG_HOME", ""):
+            for words in ("cluster backup file --data n1", "cluster backup --verify file", "cluster status --data n1",
+                          "admin people --data n1", "cluster init-tls tls"):
+                with self.subTest(environment=environment, words=words):
+                    self.shell(f"env {environment} parley {words}")
+            self.assertIn("PROFILE", self.shell(f"rm -r file tls; env {environment} parley --json inbox", code=1))
+
+    def test_help_leads_to_the_right_command(self) -> None:
+        for typed, meant in (("backup", "cluster backup"), ("doctor", "cluster doctor"), ("docter", "cluster doctor"),
+                             ("invite", "admin invite"), ("admin backup", "cluster backup")):
+            self.assertRegex(self.parley(*typed.split(), code=2), f"did you mean .*parley {meant}")
+        for typed in ("help cluster backup", "cluster help backup", "help backup", "backup --help"):
+            self.assertIn("Usage: parley cluster backup", self.parley(*typed.split()))
+        self.assertIn("there is no command", self.parley("help", "zzzzzz", code=2))
+        listed = self.parley("help")
+        self.assertIn("Subcommands:\n    --- Your account ---\n  register", listed)
+        self.assertNotIn("--- Other ---", listed, "add the new command to command_groups.cc")
+
+
+if __name__ == "__main__":
+    unittest.main()
