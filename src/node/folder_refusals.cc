@@ -46,8 +46,8 @@ std::optional<std::string> refuse_owner(const std::string& path, const FolderOwn
     return fmt::format(
         "{} belongs to a cluster of one, node {}, which --cluster does not make a larger one. To go on with "
         "its accounts and messages, leave --cluster out, and start the other nodes with --join and an empty "
-        "--data. To begin anew with them, take another --data, or add --reset once, which deletes what is "
-        "there",
+        "--data. To begin anew with them, take another --data, or add --reset once, which sets that data "
+        "aside",
         path, members.front().id.value());
   }
   // The log's incarnation is drawn when it is made.

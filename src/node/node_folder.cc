@@ -263,7 +263,7 @@ std::optional<std::string> refuse_by_notes(const std::string& path, const std::v
   if (has(kRemovedFile)) {
     return fmt::format(
         "this node was removed from its cluster, and {} is what it had there. To join anew, start it with "
-        "--join and another --data, or add --reset once, which deletes what is there",
+        "--join and another --data, or add --reset once, which empties that folder",
         path);
   }
   if (has(kRestoringFolder) && !has("log")) {
