@@ -13,6 +13,7 @@
 #include <cerrno>
 #include <list>
 #include <map>
+#include <optional>
 #include <system_error>
 #include <utility>
 #include <vector>
@@ -22,6 +23,7 @@
 #include "gateway/frame_wire.h"
 #include "gateway/http1_connection.h"
 #include "gateway/http2_connection.h"
+#include "gateway/https_redirect.h"
 #include "gateway/listen.h"
 #include "gateway/refusals.h"
 #include "gateway/tls_gate.h"
@@ -85,10 +87,11 @@ struct Doorway::State {
   void wait_for_clients(Port& port);
   void accept_all(Port& port);
   void admit(int socket, bool is_operator);
-  void serve_http(Accepted accepted);
+  void serve_http(Accepted accepted, RequestHandler& handler);
   void refuse_http(Accepted accepted, unsigned status, const base::Error& why);
   void on_secured(Accepted accepted);
   void on_clear(Accepted accepted, std::string_view first);
+  void log_plaintext_client(const std::string& host) const;
   void on_accept_error(int error);
   void on_gone(std::uint64_t id);
   void hand_over(Accepted accepted, Speech speech, std::string_view first);
@@ -103,6 +106,7 @@ struct Doorway::State {
   ConnectionHome home;
   const Encryption encryption;
   std::shared_ptr<TlsGate> gate;                                // none: all is in clear
+  std::optional<HttpsRedirect> redirect;                        // only for clients' ports with TLS
   std::vector<std::shared_ptr<service::AnswerBudget>> budgets;  // streams may still use an earlier one
   std::map<std::uint64_t, std::shared_ptr<ClientConnection>> connections;
   std::uint64_t next_id = 1;
@@ -139,6 +143,9 @@ Doorway::State::State(Loop& the_loop, RequestHandler& handler, Options options)
                   .secured = [this](Accepted accepted) { on_secured(std::move(accepted)); },
                   .in_clear = [this](Accepted accepted,
                                      std::string_view first) { on_clear(std::move(accepted), first); }});
+  }
+  if (encryption.keyring && !on_node) {
+    redirect.emplace(encryption.keyring, [this](const std::string& host) { log_plaintext_client(host); });
   }
 }
 
@@ -186,22 +193,22 @@ void Doorway::State::admit(int socket, bool is_operator) {
       connections.emplace(id, gate->admit(std::move(accepted)));
     }
   } else if (others < connection_limit) {
-    serve_http(std::move(accepted));
+    serve_http(std::move(accepted), home.handler);
   } else {
     refuse_http(std::move(accepted), 503, too_many_connections());
   }
 }
 
-void Doorway::State::serve_http(Accepted accepted) {
+void Doorway::State::serve_http(Accepted accepted, RequestHandler& handler) {
   const auto id = accepted.id;
-  const auto connection = std::make_shared<Http1Connection>(home, std::move(accepted));
+  const auto connection = std::make_shared<Http1Connection>(home, handler, std::move(accepted));
   connections.insert_or_assign(id, connection);
   connection->start();
 }
 
 void Doorway::State::refuse_http(Accepted accepted, unsigned status, const base::Error& why) {
   const auto id = accepted.id;
-  const auto connection = std::make_shared<Http1Connection>(home, std::move(accepted));
+  const auto connection = std::make_shared<Http1Connection>(home, home.handler, std::move(accepted));
   connections.insert_or_assign(id, connection);
   Response response = error_response(why);
   response.status = status;
@@ -211,7 +218,7 @@ void Doorway::State::refuse_http(Accepted accepted, unsigned status, const base:
 void Doorway::State::on_secured(Accepted accepted) {
   const auto id = accepted.id;
   if (!on_node) {
-    serve_http(std::move(accepted));
+    serve_http(std::move(accepted), home.handler);
   } else if (accepted.socket->tls()->other()) {
     hand_over(std::move(accepted), Speech::node, {});
   } else {
@@ -221,16 +228,24 @@ void Doorway::State::on_secured(Accepted accepted) {
 
 void Doorway::State::on_clear(Accepted accepted, std::string_view first) {
   if (encryption.takes_clear_too) {
-    serve_http(std::move(accepted));
+    serve_http(std::move(accepted), home.handler);
     return;
   }
-  gate->tell_refused(accepted.socket->other_host(), "it does not speak TLS");
+  if (redirect && HttpsRedirect::may_redirect(first)) {
+    serve_http(std::move(accepted), *redirect);
+    return;
+  }
+  log_plaintext_client(accepted.socket->other_host());
   if (first.starts_with(kNodeGreeting)) {
     on_gone(accepted.id);
     refuse_node(std::move(accepted.socket), only_over_tls());
   } else {
     refuse_http(std::move(accepted), 400, tls_only());
   }
+}
+
+void Doorway::State::log_plaintext_client(const std::string& host) const {
+  gate->tell_refused(host, "it does not speak TLS");
 }
 
 // A client that went away again is no trouble. Without files, memory or buffers the waiting connections stay

@@ -41,7 +41,7 @@ void EarlyResets::leave_out(std::string_view bytes, const std::function<void(std
         break;
       }
       take(bytes.substr(begin, at - begin));
-      begin = end;
+      begin = is_enabled_ ? end : at;
     } else if (type == NGHTTP2_HEADERS) {
       newest_stream_ = std::max(newest_stream_, stream);
     }

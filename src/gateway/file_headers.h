@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -18,6 +19,10 @@ struct FileAsked {
   std::string ticket;
   bool is_to_be_saved = false;
   std::string range;
+  // The conditional headers of RFC 9110, section 13.1. A file has no modification date to compare with.
+  std::optional<std::string> if_match;
+  std::optional<std::string> if_none_match;
+  std::optional<std::string> if_range;
 };
 // Of /files/ID, with or without /NAME behind it.
 [[nodiscard]] FileAsked file_asked(const Request& request);

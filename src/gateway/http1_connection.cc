@@ -45,8 +45,8 @@ base::Error error_of(const RequestReader::Refusal& refusal) {
 
 }  // namespace
 
-Http1Connection::Http1Connection(ConnectionHome& home, Accepted accepted)
-    : home_(home), accepted_(std::move(accepted)) {}
+Http1Connection::Http1Connection(ConnectionHome& home, RequestHandler& handler, Accepted accepted)
+    : home_(home), handler_(handler), accepted_(std::move(accepted)), progress_(home.limits) {}
 
 Http1Connection::~Http1Connection() = default;
 
@@ -88,7 +88,9 @@ bool Http1Connection::is_stuck(Time now) const {
   if (const auto* writing = std::get_if<Writing>(&state_)) {
     return is_without_progress || writing->closed_at <= now;
   }
-  return feed() != nullptr && (is_without_progress || feed()->is_late(now));
+  const auto* streaming = std::get_if<Streaming>(&state_);
+  return streaming != nullptr &&
+         (is_without_progress || (!streaming->is_download && streaming->feed->is_late(now)));
 }
 
 bool Http1Connection::is_due(Time now) const {
@@ -101,16 +103,20 @@ bool Http1Connection::is_due(Time now) const {
   if (const auto* lingering = std::get_if<Lingering>(&state_)) {
     return lingering->closed_at <= now;
   }
-  return is_stuck(now) || (feed() != nullptr && feed()->is_deadline(now));
+  return is_stuck(now) || (stuck_at_ && progress_.is_due(now)) ||
+         (feed() != nullptr && feed()->is_deadline(now));
 }
 
 void Http1Connection::on_due(Time now) {
+  if (stuck_at_ && progress_.sample(*accepted_.socket, now)) {
+    stuck_at_ = now + home_.limits.write_timeout;
+  }
   if (is<Reading>()) {
     refuse({408, {}, {}});
-  } else if (feed() != nullptr && !is_stuck(now)) {
-    feed()->on_deadline();
-  } else {
+  } else if (is<Idle>() || is<Lingering>() || is_stuck(now)) {
     close();
+  } else if (feed() != nullptr && feed()->is_deadline(now)) {
+    feed()->on_deadline();
   }
 }
 
@@ -152,7 +158,10 @@ void Http1Connection::on_readable() {
 }
 
 bool Http1Connection::is_for_others(std::string_view bytes) {
-  const auto speech = speech_of(bytes);
+  // A client that negotiated HTTP/2 must speak it: other bytes are an invalid preface (RFC 9113, 3.4).
+  const tls::Stream* const secured = accepted_.socket->tls();
+  const auto speech =
+      secured != nullptr && secured->protocol() == "h2" ? std::optional(Speech::http2) : speech_of(bytes);
   if (!speech) {
     pending_ = bytes;
     return true;
@@ -250,7 +259,7 @@ void Http1Connection::dispatch() {
   is_http_1_0_ = request->version == HttpVersion::http_1_0;
   is_head_ = request->verb == Verb::head;
   close_after_ = close_after_ || is_http_1_0_ || !request->keep_alive || home_.is_draining;
-  home_.handler.handle(shared_from_this(), *std::move(request));
+  handler_.handle(shared_from_this(), *std::move(request));
 }
 
 void Http1Connection::begin_next_request() {
@@ -298,12 +307,14 @@ void Http1Connection::begin_stream(StreamStart start) {
   home_.streams += 1;
   home_.answers_by_status[start.head.status] += 1;
   start.head.close = close_after_;
-  const Framing framing = start.head.streamed_bytes ? Framing::by_length
-                          : is_http_1_0_            ? Framing::by_end
-                                                    : Framing::by_chunks;
+  const bool is_download = start.head.streamed_bytes.has_value();
+  const Framing framing = is_download    ? Framing::by_length
+                          : is_http_1_0_ ? Framing::by_end
+                                         : Framing::by_chunks;
   out_.add(head_of(start.head, framing));
   state_ = Streaming{std::make_unique<StreamFeed>(std::move(start), framing == Framing::by_chunks,
-                                                  home_.limits, *home_.answers)};
+                                                  home_.limits, *home_.answers),
+                     is_download};
   wait_readable();
   (void)write_out();
 }
@@ -366,6 +377,7 @@ bool Http1Connection::write_out() {
 void Http1Connection::wait_writable() {
   const auto now = Clock::now();
   stuck_at_ = now + home_.limits.write_timeout;
+  progress_.start(*accepted_.socket, now);
   if (auto* const stream = feed()) {
     stream->on_blocked(now);
   }

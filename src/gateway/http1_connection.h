@@ -16,6 +16,7 @@
 #include "gateway/exchange.h"
 #include "gateway/outgoing.h"
 #include "gateway/request_reader.h"
+#include "gateway/send_progress.h"
 #include "gateway/stream_feed.h"
 
 namespace parley::gateway {
@@ -24,7 +25,8 @@ class Http1Connection final : public ClientConnection,
                               public Exchange,
                               public std::enable_shared_from_this<Http1Connection> {
  public:
-  Http1Connection(ConnectionHome& home, Accepted accepted);
+  // `handler` answers the requests, and outlives the connection.
+  Http1Connection(ConnectionHome& home, RequestHandler& handler, Accepted accepted);
   ~Http1Connection() override;
   Http1Connection(const Http1Connection&) = delete;
   Http1Connection& operator=(const Http1Connection&) = delete;
@@ -62,6 +64,7 @@ class Http1Connection final : public ClientConnection,
   };
   struct Streaming {  // its answer goes on until somebody ends it; reading shows that the client lives
     std::unique_ptr<StreamFeed> feed;
+    bool is_download;  // A download has no deadline while it makes progress.
   };
   struct Lingering {  // the last answer is out; the client may read it before the connection ends
     Time closed_at;
@@ -102,6 +105,7 @@ class Http1Connection final : public ClientConnection,
   void linger();
 
   ConnectionHome& home_;
+  RequestHandler& handler_;
   Accepted accepted_;
   State state_;
   bool is_new_ = true;  // nothing of it was looked at yet
@@ -114,6 +118,7 @@ class Http1Connection final : public ClientConnection,
   std::size_t counted_body_bytes_ = 0;  // of this request, in the home
   Outgoing out_;
   std::optional<Time> stuck_at_;  // while the socket takes nothing
+  SendProgress progress_;
 };
 
 }  // namespace parley::gateway

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <span>
 #include <utility>
 
 namespace parley::gateway {
@@ -17,6 +18,16 @@ constexpr std::uint64_t kResetsAtOnce = 10'000;
 constexpr std::uint64_t kResetsPerSecond = 1'000;
 // A client needs this long to hear that it is to open no more streams.
 constexpr std::chrono::milliseconds kWordOfTheEnd{100};
+// Priorities cannot reorder bytes that the kernel already holds, so its queue is kept short beside bulk data.
+constexpr int kMaxUnsentBytes = 32 * 1024;
+
+// gRPC's core library identifies itself by its private setting GRPC_ALLOW_TRUE_BINARY_METADATA.
+bool is_from_grpc_core(const nghttp2_settings& settings) {
+  constexpr std::int32_t kAllowTrueBinaryMetadata = 0xfe03;
+  return std::ranges::any_of(std::span(settings.iv, settings.niv), [](const nghttp2_settings_entry& entry) {
+    return entry.settings_id == kAllowTrueBinaryMetadata;
+  });
+}
 
 }  // namespace
 
@@ -55,7 +66,12 @@ struct Http2Connection::Callbacks {
     return 0;
   }
 
-  static int on_frame(nghttp2_session* session, const nghttp2_frame* frame, void* /*user*/) {
+  static int on_frame(nghttp2_session* session, const nghttp2_frame* frame, void* user) {
+    auto& self = *static_cast<Http2Connection*>(user);
+    if (frame->hd.type == NGHTTP2_SETTINGS && !std::exchange(self.has_client_settings_, true) &&
+        !is_from_grpc_core(frame->settings)) {
+      self.early_resets_.disable();
+    }
     if (frame->hd.type != NGHTTP2_DATA && frame->hd.type != NGHTTP2_HEADERS) {
       return 0;
     }
@@ -93,7 +109,7 @@ struct Http2Connection::Callbacks {
 };
 
 Http2Connection::Http2Connection(ConnectionHome& home, Accepted accepted)
-    : home_(home), accepted_(std::move(accepted)), heard_at_(Clock::now()) {}
+    : home_(home), accepted_(std::move(accepted)), progress_(home.limits), heard_at_(Clock::now()) {}
 
 Http2Connection::~Http2Connection() = default;
 
@@ -153,20 +169,39 @@ void Http2Connection::drain() {
   }
 }
 
+// A PING waits behind earlier data, first in this node's kernel and then in the client's. Only the first wait
+// is visible here, so the client gets the idle timeout for the second.
+void Http2Connection::sample_progress(Time now) {
+  if (!progress_.sample(*accepted_.socket, now)) {
+    return;
+  }
+  data_moved_at_ = now;
+  backlog_read_by_ = now + home_.limits.idle_timeout;
+  if (is_waiting_writable_) {
+    stuck_at_ = now + home_.limits.write_timeout;
+  }
+}
+
+bool Http2Connection::is_unresponsive(Time now) const {
+  return pinged_at_ && *pinged_at_ + home_.limits.ping_timeout <= now && backlog_read_by_ <= now;
+}
+
 bool Http2Connection::is_due(Time now) const {
-  const bool is_silent = pinged_at_ ? *pinged_at_ + home_.limits.ping_timeout <= now
-                                    : heard_at_ + home_.limits.ping_after <= now;
-  return is_silent || (stuck_at_ && *stuck_at_ <= now) || (last_stream_at_ && *last_stream_at_ <= now) ||
+  const bool is_silent = pinged_at_ ? is_unresponsive(now) : heard_at_ + home_.limits.ping_after <= now;
+  return is_silent || progress_.is_due(now) || (stuck_at_ && *stuck_at_ <= now) ||
+         (last_stream_at_ && *last_stream_at_ <= now) ||
          std::ranges::any_of(streams_, [now](const auto& item) { return item.second->is_due(now); });
 }
 
 void Http2Connection::on_due(Time now) {
-  if ((stuck_at_ && *stuck_at_ <= now) || (pinged_at_ && *pinged_at_ + home_.limits.ping_timeout <= now)) {
+  sample_progress(now);
+  if ((stuck_at_ && *stuck_at_ <= now) || is_unresponsive(now)) {
     close();
     return;
   }
   if (!pinged_at_ && heard_at_ + home_.limits.ping_after <= now) {
     pinged_at_ = now;
+    progress_.start(*accepted_.socket, now);
     nghttp2_submit_ping(session_.get(), NGHTTP2_FLAG_NONE, nullptr);
   }
   if (last_stream_at_ && *last_stream_at_ <= now) {
@@ -228,6 +263,16 @@ void Http2Connection::touch() {
   }
 }
 
+// Downloads share the connection evenly. Large responses go one at a time, because each has a deadline.
+void Http2Connection::deprioritize(std::int32_t stream_id, Bulk kind) {
+  const nghttp2_extpri priority = kind == Bulk::download
+                                      ? nghttp2_extpri{.urgency = NGHTTP2_EXTPRI_URGENCY_LOW, .inc = 1}
+                                      : nghttp2_extpri{.urgency = NGHTTP2_EXTPRI_URGENCY_LOW - 1, .inc = 0};
+  nghttp2_session_change_extpri_stream_priority(session_.get(), stream_id, &priority,
+                                                /*ignore_client_signal=*/1);
+  accepted_.socket->limit_unsent_bytes(kMaxUnsentBytes);
+}
+
 void Http2Connection::flush() {
   is_touched_ = false;
   while (session_ && !is_waiting_writable_ && !is_lingering_) {
@@ -263,7 +308,9 @@ bool Http2Connection::write_out() {
       return false;
     }
     if (written.bytes == 0) {
-      stuck_at_ = Clock::now() + home_.limits.write_timeout;
+      const auto now = Clock::now();
+      stuck_at_ = now + home_.limits.write_timeout;
+      progress_.start(*accepted_.socket, now);
       out_charge_ = home_.answers->charge(out_.size());
       is_waiting_writable_ = true;
       accepted_.socket->when_writable([self = shared_from_this()] {

@@ -16,6 +16,7 @@
 #include "gateway/client_connection.h"
 #include "gateway/early_resets.h"
 #include "gateway/http2_stream.h"
+#include "gateway/send_progress.h"
 #include "service/answer.h"
 
 namespace parley::gateway {
@@ -42,6 +43,12 @@ class Http2Connection final : public ClientConnection, public std::enable_shared
   [[nodiscard]] nghttp2_session* session() const { return session_.get(); }
   // Something is to be sent, at the end of this turn.
   void touch();
+  // Schedules the data of a stream behind that of ordinary calls, whatever priority the client requested.
+  enum class Bulk : std::uint8_t { large_response, download };
+  void deprioritize(std::int32_t stream_id, Bulk kind);
+  // When the data of any stream last advanced. A stream that waits behind other streams is not stalled.
+  [[nodiscard]] Time data_moved_at() const { return data_moved_at_; }
+  void on_data_moved(Time now) { data_moved_at_ = now; }
 
  private:
   struct Callbacks;  // from nghttp2
@@ -50,6 +57,8 @@ class Http2Connection final : public ClientConnection, public std::enable_shared
   };
 
   void begin_session();
+  void sample_progress(Time now);
+  [[nodiscard]] bool is_unresponsive(Time now) const;
   void take_bytes(std::string_view bytes);
   void wait_readable();
   void on_readable();
@@ -71,6 +80,10 @@ class Http2Connection final : public ClientConnection, public std::enable_shared
   bool is_touched_ = false;
   bool is_waiting_writable_ = false;
   bool is_lingering_ = false;  // all is said; the client may read it before the connection ends
+  bool has_client_settings_ = false;
+  SendProgress progress_;
+  Time data_moved_at_;
+  Time backlog_read_by_;  // The client has until then to read the backlog that its kernel acknowledged.
   Time heard_at_;
   std::optional<Time> pinged_at_;       // and nothing was heard since
   std::optional<Time> stuck_at_;        // while the socket takes nothing, or the client does not leave

@@ -22,6 +22,7 @@ constexpr std::size_t kManyUnread = 30'000;
 constexpr auto kPatienceWithMany = std::chrono::seconds(2);
 constexpr std::size_t kHeaderOverheadBytes = 32;  // of one, as HTTP/2 counts them
 constexpr std::size_t kUsualHeaders = 8;
+constexpr std::size_t kLargeResponseBytes = 128UL * 1024;  // A chunk that ReadFile returns is larger.
 
 Verb verb_of_method(std::string_view method) {
   if (method == "POST") {
@@ -182,14 +183,36 @@ void Http2Stream::let_go() {
 
 // ---- time ----
 
+bool Http2Stream::is_stalled_for(std::chrono::milliseconds timeout, Time now) const {
+  if (is_deferred_ || now < moved_at_ + timeout) {
+    return false;
+  }
+  const bool is_window_open = nghttp2_session_get_stream_remote_window_size(connection_->session(), id_) > 0;
+  return !is_window_open || connection_->data_moved_at() + timeout <= now;
+}
+
+// Many clients reopen a flow-control window only after consuming half of it. A slow reader with a large
+// window therefore shows no progress for a long time, and gets one more write timeout for each MiB of its
+// window.
+std::chrono::milliseconds Http2Stream::download_timeout() const {
+  constexpr std::uint32_t kMaxWindowMib = 16;
+  const std::uint32_t window_bytes =
+      nghttp2_session_get_remote_settings(connection_->session(), NGHTTP2_SETTINGS_INITIAL_WINDOW_SIZE);
+  return home_.limits.write_timeout * (1 + std::min(window_bytes >> 20U, kMaxWindowMib));
+}
+
 bool Http2Stream::is_stuck(Time now) const {
-  const bool is_without_progress = !is_deferred_ && moved_at_ + home_.limits.write_timeout <= now;
   if (const auto* writing = std::get_if<Writing>(&state_)) {
     const bool is_crowded_out = home_.unread_answers > kManyUnread &&
                                 writing->closed_at - home_.limits.answer_timeout + kPatienceWithMany <= now;
-    return is_without_progress || is_crowded_out || writing->closed_at <= now;
+    return is_stalled_for(home_.limits.write_timeout, now) || is_crowded_out || writing->closed_at <= now;
   }
-  return feed() != nullptr && (is_without_progress || feed()->is_late(now));
+  const auto* streaming = std::get_if<Streaming>(&state_);
+  if (streaming == nullptr) {
+    return false;
+  }
+  return streaming->is_download ? is_stalled_for(download_timeout(), now)
+                                : is_stalled_for(home_.limits.write_timeout, now) || feed()->is_late(now);
 }
 
 bool Http2Stream::is_due(Time now) const {
@@ -229,6 +252,9 @@ void Http2Stream::respond(Response response) {
   home_.answers_by_status[response.status] += 1;
   trailers_ = std::move(response.trailers);
   const bool has_body = !is_head_ && !response.bytes().empty();
+  if (has_body && response.bytes().size() > kLargeResponseBytes) {
+    connection_->deprioritize(id_, Http2Connection::Bulk::large_response);
+  }
   send_head(response, has_body || !trailers_.empty());
   if (has_body) {
     out_.add_body(response);
@@ -242,8 +268,13 @@ void Http2Stream::begin_stream(StreamStart start) {
   home_.streams += 1;
   home_.answers_by_status[start.head.status] += 1;
   moved_at_ = Clock::now();
+  const bool is_download = start.head.streamed_bytes.has_value();
+  if (is_download) {
+    connection_->deprioritize(id_, Http2Connection::Bulk::download);
+  }
   send_head(start.head, true);
-  state_ = Streaming{std::make_unique<StreamFeed>(std::move(start), false, home_.limits, *home_.answers)};
+  state_ = Streaming{std::make_unique<StreamFeed>(std::move(start), false, home_.limits, *home_.answers),
+                     is_download};
 }
 
 void Http2Stream::keep(std::unique_ptr<service::StreamHandle> handle) {
@@ -304,6 +335,7 @@ ssize_t Http2Stream::give(std::span<char> into, std::uint32_t& flags) {
   const std::size_t size_bytes = out_.take(into);
   const auto now = Clock::now();
   moved_at_ = now;
+  connection_->on_data_moved(now);
   if (!out_.empty()) {
     if (stream != nullptr) {
       stream->on_blocked(now);

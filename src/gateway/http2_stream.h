@@ -62,6 +62,7 @@ class Http2Stream final : public Exchange, public std::enable_shared_from_this<H
   };
   struct Streaming {
     std::unique_ptr<StreamFeed> feed;
+    bool is_download;  // A download has no deadline while it makes progress.
   };
   struct Gone {};
   using State = std::variant<Reading, Answering, Writing, Streaming, Gone>;
@@ -75,6 +76,8 @@ class Http2Stream final : public Exchange, public std::enable_shared_from_this<H
     return streaming == nullptr ? nullptr : streaming->feed.get();
   }
   [[nodiscard]] bool is_stuck(Time now) const;
+  [[nodiscard]] bool is_stalled_for(std::chrono::milliseconds timeout, Time now) const;
+  [[nodiscard]] std::chrono::milliseconds download_timeout() const;
 
   void add_header(std::string_view name, std::string_view value);
   // Nothing of it is kept any more.

@@ -1,6 +1,10 @@
 #include "gateway/socket.h"
 
+#include <linux/sockios.h>
 #include <netdb.h>
+#include <netinet/in.h>
+#include <netinet/tcp.h>
+#include <sys/ioctl.h>
 #include <sys/socket.h>
 #include <sys/uio.h>
 
@@ -51,9 +55,12 @@ base::Moved Socket::read(std::span<char> into) {
 }
 
 base::Moved Socket::write(std::span<const std::string_view> pieces) {
-  if (tls_) {
-    return tls_->write(pieces);
-  }
+  const base::Moved written = tls_ ? tls_->write(pieces) : write_plaintext(pieces);
+  written_bytes_ += static_cast<std::int64_t>(written.bytes);
+  return written;
+}
+
+base::Moved Socket::write_plaintext(std::span<const std::string_view> pieces) {
   std::array<iovec, kMaxBuffers> buffers{};
   const std::size_t count = std::min(pieces.size(), kMaxBuffers);
   for (std::size_t i = 0; i < count; ++i) {
@@ -64,6 +71,20 @@ base::Moved Socket::write(std::span<const std::string_view> pieces) {
   message.msg_iov = buffers.data();
   message.msg_iovlen = count;
   return base::moved(::sendmsg(descriptor_->file.native_handle(), &message, MSG_NOSIGNAL));
+}
+
+Socket::Delivery Socket::delivery() const {
+  int queued_bytes = 0;
+  if (::ioctl(descriptor_->file.native_handle(), SIOCOUTQ, &queued_bytes) != 0) {
+    return {};
+  }
+  return {.acknowledged_bytes = written_bytes_ - queued_bytes, .queued_bytes = queued_bytes};
+}
+
+void Socket::limit_unsent_bytes(int size_bytes) {
+  // This fails on the admin socket, which is not TCP and needs no limit.
+  (void)::setsockopt(descriptor_->file.native_handle(), IPPROTO_TCP, TCP_NOTSENT_LOWAT, &size_bytes,
+                     sizeof size_bytes);
 }
 
 void Socket::when_readable(std::function<void()> then) {

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <functional>
 #include <memory>
 #include <span>
@@ -35,6 +36,16 @@ class Socket {
   // Some of the first of them, in order. What is not taken is what the next call begins with.
   [[nodiscard]] base::Moved write(std::span<const std::string_view> pieces);
 
+  // The state of the bytes that write() has accepted. TLS overhead is counted as queued, so the figures are
+  // approximate. A rise in `acknowledged_bytes` still means that the other end received data.
+  struct Delivery {
+    std::int64_t acknowledged_bytes = 0;
+    std::int64_t queued_bytes = 0;  // in the kernel: unsent, or sent and not acknowledged
+  };
+  [[nodiscard]] Delivery delivery() const;
+  // Makes write() accept no more data while the kernel holds this many unsent bytes (TCP_NOTSENT_LOWAT).
+  void limit_unsent_bytes(int size_bytes);
+
   // Calls once, when there is something to read, or room to write; never after close().
   void when_readable(std::function<void()> then);
   void when_writable(std::function<void()> then);
@@ -49,8 +60,11 @@ class Socket {
 
  private:
   struct Descriptor;
+  [[nodiscard]] base::Moved write_plaintext(std::span<const std::string_view> pieces);
+
   std::shared_ptr<Descriptor> descriptor_;
   std::unique_ptr<tls::Stream> tls_;
+  std::int64_t written_bytes_ = 0;
 };
 
 }  // namespace parley::gateway

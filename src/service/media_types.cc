@@ -11,15 +11,20 @@ namespace parley::service {
 namespace {
 
 constexpr auto kTypesByEnding = std::to_array<std::pair<std::string_view, std::string_view>>(
-    {{".avif", "image/avif"},       {".csv", "text/csv"},        {".flac", "audio/flac"},
-     {".gif", "image/gif"},         {".heic", "image/heic"},     {".htm", "text/html"},
-     {".html", "text/html"},        {".jpeg", "image/jpeg"},     {".jpg", "image/jpeg"},
-     {".json", "application/json"}, {".log", "text/plain"},      {".m4a", "audio/mp4"},
-     {".md", "text/markdown"},      {".mov", "video/quicktime"}, {".mp3", "audio/mpeg"},
-     {".mp4", "video/mp4"},         {".ogg", "audio/ogg"},       {".pdf", "application/pdf"},
-     {".png", "image/png"},         {".svg", "image/svg+xml"},   {".txt", "text/plain"},
-     {".wav", "audio/wav"},         {".webm", "video/webm"},     {".webp", "image/webp"},
-     {".zip", "application/zip"}});
+    {{".3gp", "video/3gpp"},        {".aac", "audio/aac"},      {".aif", "audio/aiff"},
+     {".aiff", "audio/aiff"},       {".amr", "audio/amr"},      {".avif", "image/avif"},
+     {".caf", "audio/x-caf"},       {".csv", "text/csv"},       {".flac", "audio/flac"},
+     {".gif", "image/gif"},         {".heic", "image/heic"},    {".htm", "text/html"},
+     {".html", "text/html"},        {".jpeg", "image/jpeg"},    {".jpg", "image/jpeg"},
+     {".json", "application/json"}, {".log", "text/plain"},     {".m4a", "audio/mp4"},
+     {".m4b", "audio/mp4"},         {".m4v", "video/mp4"},      {".md", "text/markdown"},
+     {".mka", "audio/matroska"},    {".mkv", "video/matroska"}, {".mov", "video/quicktime"},
+     {".mp3", "audio/mpeg"},        {".mp4", "video/mp4"},      {".mpeg", "video/mpeg"},
+     {".mpg", "video/mpeg"},        {".oga", "audio/ogg"},      {".ogg", "audio/ogg"},
+     {".ogv", "video/ogg"},         {".opus", "audio/ogg"},     {".pdf", "application/pdf"},
+     {".png", "image/png"},         {".svg", "image/svg+xml"},  {".txt", "text/plain"},
+     {".wav", "audio/wav"},         {".weba", "audio/webm"},    {".webm", "video/webm"},
+     {".webp", "image/webp"},       {".zip", "application/zip"}});
 
 std::string in_lower_case(std::string_view text) {
   std::string lower(text);

@@ -185,6 +185,13 @@ void Stream::end_sending() {
   }
 }
 
+std::string_view Stream::protocol() const {
+  const unsigned char* name = nullptr;
+  unsigned size_bytes = 0;
+  SSL_get0_alpn_selected(ssl_.get(), &name, &size_bytes);
+  return view_of(name, size_bytes);
+}
+
 std::optional<CertificateFacts> Stream::other() const {
   const X509* const certificate = SSL_get0_peer_certificate(ssl_.get());
   return certificate != nullptr ? std::optional(facts_of(*certificate)) : std::nullopt;

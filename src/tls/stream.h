@@ -49,6 +49,9 @@ class Stream {
   // Why it has ended; nothing: it has not.
   [[nodiscard]] const std::optional<Failure>& failure() const { return failure_; }
 
+  // The protocol that the handshake selected (ALPN), or an empty string.
+  [[nodiscard]] std::string_view protocol() const;
+
   // Of the other end's certificate, after the handshake. Nothing: it has shown none.
   [[nodiscard]] std::optional<CertificateFacts> other() const;
   [[nodiscard]] bool other_is_for(const std::string& host) const;
