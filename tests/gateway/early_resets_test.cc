@@ -8,6 +8,7 @@
 #include <string>
 
 #include "tests/gateway/gateway_fixture.h"
+#include "tests/gateway/raw_http2.h"
 
 namespace parley::test {
 namespace {
@@ -45,7 +46,8 @@ TEST_F(Http2, AResetOfWhatNeverBeganEndsNothing) {
   const HttpConnection connection = connect();
   constexpr char kEndOfAll = 5;                                 // of the headers, and of the stream
   const std::string get = "\x82\x86\x04\x08/healthz\x01\x01x";  // HPACK: GET, http, path, authority
-  ASSERT_TRUE(connection.send(std::string(kGreeting) + frame(kSettings, 0, "") + reset(1) +
+  const std::string grpc_core_setting = {'\xfe', 3, 0, 0, 0, 1};
+  ASSERT_TRUE(connection.send(std::string(kGreeting) + frame(kSettings, 0, grpc_core_setting) + reset(1) +
                               frame(kHeaders, 3, get, kEndOfAll)));
   std::string answer;
   std::array<char, 4096> some{};
@@ -54,6 +56,19 @@ TEST_F(Http2, AResetOfWhatNeverBeganEndsNothing) {
     ASSERT_GT(size, 0) << "the connection has ended";
     answer.append(some.data(), static_cast<std::size_t>(size));
   }
+}
+
+TEST_F(Http2, AResetOfAnIdleStreamIsAProtocolErrorForOtherClients) {
+  const RawHttp2 client(port());
+  client.send({RawHttp2::Type::reset, 1, {0, 0, 0, 8}});
+  client.request(3, "/healthz", {});
+  auto received = client.receive();
+  while (received && received->type != RawHttp2::Type::goaway && received->stream == 0) {
+    received = client.receive();
+  }
+  ASSERT_TRUE(received);
+  ASSERT_EQ(received->type, RawHttp2::Type::goaway);
+  EXPECT_EQ(received->payload.substr(4, 4), std::string({0, 0, 0, 1})) << "PROTOCOL_ERROR";
 }
 
 }  // namespace

@@ -110,6 +110,35 @@ class Tls(Ground):
         cluster.stop()
         self.assertEqual(cluster.log_file(1).read_text().count("is refused"), 1)
 
+    def test_a_browser_is_redirected_to_https_and_programs_are_refused(self) -> None:
+        cluster = self.cluster(1, tls=True)
+        cluster.flags[1] += ["--advertise-http", "https://chat.example.org"]
+        cluster.start()
+        cluster.tls = None
+        own = f"127.0.0.1:{cluster.http[1]}"
+        for verb, target, host in (("GET", "/", own), ("HEAD", "/a%20b?c=d", "chat.example.org"),
+                                   ("GET", "//other.invalid/", "localhost:8443"), ("GET", "/", "[::1]:8443")):
+            status, headers, _ = cluster.request(1, verb, target, headers={"Host": host})
+            self.assertEqual((status, headers["Location"], headers["Cache-Control"]), (307, f"https://{host}{target}", "no-store"))
+        refused = [(path, {}) for path in ("/healthz", "/readyz", "/metrics", "/parley.v1.ClusterService/GetStatus")]
+        refused += [("/files/1", {"Authorization": "Bearer x"}), ("/", {"X-Forwarded-Proto": "https"})]
+        refused += [("/", {"Host": host}) for host in ("other.invalid", ".example.org", f"{own}@other.invalid", "localhost/x",
+                                                       "localhost\\x", "localhost:x", "a b", "")]
+        for path, headers in refused:
+            status, answer_headers, body = cluster.request(1, "GET", path, headers=headers)
+            self.assertEqual((status, answer_headers["Location"]), (400, None), (path, headers))
+            self.assertIn(b"speaks only TLS", body)
+        page = b"GET / HTTP/1.1\r\nHost: localhost\r\n\r\n"
+        self.assertEqual(exchange(cluster.http[1], page * 2, None).count(b"HTTP/1.1 "), 1, "the connection ends after one answer")
+        self.assertTrue(exchange(cluster.peer[1], page, None).startswith(b"HTTP/1.1 400"))
+
+    def test_a_client_that_negotiated_http2_must_send_its_preface(self) -> None:
+        cluster = self.cluster(1, tls=True)
+        cluster.start()
+        said = b"INVALID CONNECTION PREFACE\r\n\r\n"
+        self.assertNotIn(b"HTTP/1.1", exchange(cluster.http[1], said, self.showing(None, "h2")))
+        self.assertIn(b"HTTP/1.1 505", exchange(cluster.http[1], said, self.showing(None, "http/1.1")))
+
     def test_a_node_does_not_join_another_authority_or_clear(self) -> None:
         cluster = self.cluster(2, tls=True)
         self.parley("cluster", "init-tls", "foreign")
