@@ -3,12 +3,35 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <deque>
+#include <map>
+#include <set>
+#include <utility>
 #include <vector>
 
 #include "chat/event.h"
 
 namespace parley::node {
+
+// The position at which each account last left, or was removed from, each room.
+//
+// An event in the ring is addressed to the room's members at the time of the event. A replay from the state
+// is addressed to the present members, from the position at which each joined. Hiding a room's events up to
+// an account's last departure makes both replays the same.
+class Departures {
+ public:
+  // Both ignore an event that is not a departure. Events are added and forgotten in order of position.
+  void add(const chat::Event& event);
+  void forget(const chat::Event& event);
+  // Copies the departures of one account.
+  void copy_from(const Departures& other, chat::AccountId account);
+  // Whether `event` was addressed to the members of a room that `account` has left since then.
+  [[nodiscard]] bool hides(const chat::Event& event, chat::AccountId account) const;
+
+ private:
+  std::map<std::pair<chat::AccountId, chat::RoomId>, base::Position> last_;
+};
 
 class EventRing {
  public:
@@ -24,10 +47,17 @@ class EventRing {
   [[nodiscard]] base::Position end() const { return end_; }
   // Those after `after`, which must not lie below floor().
   [[nodiscard]] std::vector<chat::SharedEvent> after(base::Position after) const;
+  // The departures among the events in the ring.
+  [[nodiscard]] const Departures& departures() const { return departures_; }
+  // How many events were examined to remove deleted content. Tests use it to measure that cost.
+  [[nodiscard]] std::uint64_t events_examined() const { return events_examined_; }
 
  private:
-  // Who resumes from before a message that was deleted for all does not get to read it.
-  void forget_text(const chat::Message& retracted);
+  void append(chat::SharedEvent event);
+  void drop_oldest();
+  // Replaces the older copies and quotes of a message, so that a resuming watch cannot read deleted content.
+  void replace_copies(const chat::Message& current);
+  void replace_copy_at(base::Position position, const chat::Message& current);
 
   const std::size_t max_events_;
   const std::size_t max_bytes_;
@@ -35,6 +65,11 @@ class EventRing {
   base::Position end_;
   std::size_t bytes_ = 0;
   std::deque<chat::SharedEvent> events_;
+  // The events that change or quote each message. The event that sent a message needs no entry, because its
+  // position is the message's id.
+  std::set<std::pair<chat::MessageId, base::Position>> references_;
+  Departures departures_;
+  std::uint64_t events_examined_ = 0;
 };
 
 }  // namespace parley::node

@@ -229,6 +229,7 @@ void WatchHub::catch_up() {
     return;
   }
   std::vector<chat::SharedEvent> events;
+  Departures departures;
   {
     const std::scoped_lock lock(mutex_);
     base::Position first = delivered_;
@@ -237,6 +238,7 @@ void WatchHub::catch_up() {
         check(watch);  // the ring has moved on meanwhile
       } else {
         first = std::min(first, watch->cursor);
+        departures.copy_from(ring_.departures(), watch->start.account);
       }
     }
     // Nobody is left to catch up where the ring has moved on beyond what live watches have.
@@ -245,7 +247,7 @@ void WatchHub::catch_up() {
     }
   }
   std::erase_if(events, [this](const chat::SharedEvent& event) { return event->position > delivered_; });
-  give_all(events, catching_up, WatchStage::catching_up);
+  give_all(events, catching_up, WatchStage::catching_up, departures);
   for (const WatchPtr& watch : catching_up) {
     if (watch->stage == WatchStage::catching_up) {
       watch->stage = WatchStage::live;
@@ -254,7 +256,7 @@ void WatchHub::catch_up() {
 }
 
 void WatchHub::give_all(std::span<const chat::SharedEvent> events, std::span<const WatchPtr> watches,
-                        WatchStage stage) {
+                        WatchStage stage, const Departures& departures) {
   if (events.empty()) {
     return;
   }
@@ -265,7 +267,11 @@ void WatchHub::give_all(std::span<const chat::SharedEvent> events, std::span<con
     }
   }
   for (const chat::SharedEvent& event : events) {
-    for_each_watch(*event, by_account, [&](Watch& watch) { give(watch, event); });
+    for_each_watch(*event, by_account, [&](Watch& watch) {
+      if (!departures.hides(*event, watch.start.account)) {
+        give(watch, event);
+      }
+    });
   }
 }
 

@@ -10,6 +10,9 @@
 // However many resume at once, they share: one snapshot checks many sessions, one scan by id replays for all
 // (replay_plan.h), one walk over the ring lets all catch up. What waits is at most each watch once.
 //
+// Missed events are filtered by present membership: a watch gets none of a room's events from before its
+// account last left that room, whether they come from the state or from the ring (see Departures).
+//
 // Ends of sessions: a check sees every end up to the snapshot's position; ends after it come as events.
 //
 // Owned by: the replica. publish: the apply thread. watch: any thread.
@@ -93,9 +96,9 @@ class WatchHub {
   void fall_back();
   void leave_gone();
   void sweep();
-  // To those of `watches` that are at this stage.
+  // Delivers to those of `watches` that are at `stage`, except for the events that `departures` hides.
   void give_all(std::span<const chat::SharedEvent> events, std::span<const WatchPtr> watches,
-                WatchStage stage);
+                WatchStage stage, const Departures& departures = {});
   // Each returns false if the watch has ended by it.
   bool give(Watch& watch, const chat::SharedEvent& event);
   bool heartbeat(Watch& watch);

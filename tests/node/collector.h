@@ -59,6 +59,10 @@ class Collector final : public WatchSink {
     }
     return bodies;
   }
+  [[nodiscard]] std::vector<chat::SharedEvent> events() const {
+    const std::scoped_lock lock(mutex_);
+    return events_;
+  }
   [[nodiscard]] std::size_t count() const {
     const std::scoped_lock lock(mutex_);
     return events_.size();

@@ -1,4 +1,6 @@
-// What it costs that thousands resume their watches at once, on a state of its own and the real hub.
+// Resuming watches, on a state of its own and the real hub: what they receive, and what it costs that
+// thousands resume at once.
+#include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
 #include <algorithm>
@@ -6,9 +8,13 @@
 #include <map>
 #include <memory>
 #include <mutex>
+#include <random>
+#include <string>
 #include <thread>
+#include <vector>
 
 #include "base/bounded_queue.h"
+#include "node/event_ring.h"
 #include "node/replay_plan.h"
 #include "node/watch_hub.h"
 #include "tests/chat/chat_world.h"
@@ -175,6 +181,140 @@ TEST_F(WatchResume, ApartTheyAreGivenTheSame) {
 TEST_F(WatchResume, SomeApartAndOthersTogetherInSmallPages) {
   resume(200, {.replay_page = 50, .rows_apart = kMessages / 100});
   EXPECT_GT(statements_with("FROM message WHERE id >"), 0);
+}
+
+class WatchReplay : public ::testing::Test {
+ protected:
+  static constexpr std::size_t kWholeRing = 100'000;
+
+  chat::RoomId create_room(const std::string& name, bool hides_past) {
+    const auto created =
+        world_.act<chat::CreateRoom>(ann_, chat::FoldedName{name, name}, "", true, hides_past);
+    return chat::RoomId(created.position.value());
+  }
+  void change_member(chat::RoomId room, chat::MemberChange change, const User& user) {
+    world_.act<chat::ChangeMembers>(ann_, room, change, std::vector{user.id});
+  }
+  // Adds an event that every watch receives, so that replay() can tell when it has everything.
+  void finish() {
+    world_.act<chat::SetProfile>(ann_, chat::FoldedName{"end", "end"});
+    ASSERT_TRUE(world_.machine().commit().has_value());
+  }
+  // What a watch from position 0 receives on a node that keeps the newest `ring_events` in memory.
+  std::shared_ptr<Collector> replay(const User& user, std::size_t ring_events,
+                                    std::size_t rows_apart = 2'000) {
+    StateReads reads(world_);
+    WatchHub hub(reads, {.ring_events = ring_events, .rows_apart = rows_apart}, {});
+    hub.publish(world_.position(), world_.events);
+    auto sink = std::make_shared<Collector>();
+    const auto watch = hub.watch({.account = user.id, .session = user.session, .after = at(0)}, sink);
+    reads.begin();
+    EXPECT_TRUE(wait_until([&] { return sink->position() == world_.position(); }));
+    hub.stop();
+    reads.stop();
+    return sink;
+  }
+  static std::vector<std::uint64_t> positions(const std::shared_ptr<Collector>& sink) {
+    std::vector<std::uint64_t> values;
+    for (const chat::SharedEvent& event : sink->events()) {
+      values.push_back(event->position.value());
+    }
+    return values;
+  }
+  // The bodies, quotes and file names in all events that a ring holds.
+  static std::string texts_in(const EventRing& ring) {
+    std::string texts;
+    for (const chat::SharedEvent& event : ring.after(ring.floor())) {
+      const auto* const sent = std::get_if<chat::MessageSent>(&event->what);
+      const auto* const changed = std::get_if<chat::MessageChanged>(&event->what);
+      const chat::Message message = sent ? sent->message : changed ? changed->message : chat::Message();
+      const chat::MessageDetails details = message.details ? *message.details : chat::MessageDetails();
+      texts += message.body + '\n' + details.reply_to.text + '\n';
+      std::ranges::for_each(details.files, [&](const chat::File& file) { texts += file.label.name + '\n'; });
+    }
+    return texts;
+  }
+
+  chat::testing::World world_;
+  User ann_ = world_.create("ann");
+  User bob_ = world_.create("bob");
+};
+
+TEST_F(WatchReplay, ARemovedMemberReceivesOnlyTheRemovalAndWhatFollowsTheNextJoin) {
+  const chat::RoomId room = create_room("board", true);
+  change_member(room, chat::MemberChange::add, bob_);
+  const chat::MessageId secret = world_.say(ann_, room, "secret").message.id;
+  world_.act<chat::ChangeMessage>(ann_, secret, chat::MessageChange::edit, "more secret");
+  world_.act<chat::ChangeMessage>(ann_, secret, chat::MessageChange::react, "x");
+  world_.act<chat::UpdateRoom>(ann_, room, std::nullopt, "secret topic");
+  change_member(room, chat::MemberChange::remove, bob_);
+  const std::uint64_t removed = world_.position().value();
+  change_member(room, chat::MemberChange::add, bob_);
+  world_.say(ann_, room, "welcome back");
+  world_.act<chat::ChangeMessage>(ann_, secret, chat::MessageChange::pin);
+  finish();
+  EXPECT_THAT(positions(replay(bob_, kWholeRing)),
+              ::testing::ElementsAre(removed, removed + 1, removed + 2, world_.position().value()));
+  EXPECT_EQ(replay(ann_, kWholeRing)->bodies().size(), 2U);
+}
+
+TEST_F(WatchReplay, MemoryAndStateGiveTheSameEventsAfterRandomJoinsAndDepartures) {
+  const std::vector<User> users = {ann_, bob_, world_.create("eve"), world_.create("zoe")};
+  const std::vector<chat::RoomId> rooms = {create_room("all past", false), create_room("no past", true)};
+  std::vector<chat::MessageId> messages = {world_.say(ann_, rooms[0], "first").message.id};
+  std::mt19937_64 random(1);
+  for (int step = 0; step < 600; ++step) {
+    const User& guest = users[1 + random() % 3];
+    const chat::RoomId room = rooms[random() % rooms.size()];
+    const std::string text = std::to_string(step);
+    const std::uint64_t action = random() % 20;
+    if (action < 3) {
+      change_member(room, chat::MemberChange::add, guest);
+    } else if (action == 3) {
+      change_member(room, chat::MemberChange::remove, guest);
+    } else if (action == 4) {
+      world_.act<chat::JoinOrLeave>(guest, room, false);
+    } else if (action == 5) {
+      world_.act<chat::UpdateRoom>(ann_, room, std::nullopt, text);
+    } else if (action == 6) {
+      world_.act<chat::SetSeat>(guest, room, chat::MessageId());
+    } else if (action == 7) {
+      world_.send(ann_, guest, text);
+    } else if (action < 14) {
+      messages.push_back(world_.say(ann_, room, text).message.id);
+    } else {
+      const auto change = static_cast<chat::MessageChange>(action - 13);
+      const bool has_text = change == chat::MessageChange::edit || change == chat::MessageChange::react ||
+                            change == chat::MessageChange::unreact;
+      world_.act<chat::ChangeMessage>(ann_, messages[random() % messages.size()], change,
+                                      has_text ? text : "");
+    }
+  }
+  finish();
+  for (const User& user : users) {
+    const auto from_state = positions(replay(user, 0));
+    EXPECT_GT(from_state.size(), 10U);
+    EXPECT_EQ(positions(replay(user, 0, 0)), from_state) << user.name << ", replayed alone";
+    EXPECT_EQ(positions(replay(user, kWholeRing)), from_state) << user.name << ", from memory";
+    EXPECT_EQ(positions(replay(user, 150)), from_state) << user.name << ", from both";
+  }
+}
+
+TEST_F(WatchReplay, ARetractionExaminesOnlyTheEventsThatContainItsText) {
+  const chat::RoomId room = create_room("room", false);
+  const chat::MessageId secret = world_.say(ann_, room, "secret").message.id;
+  world_.act<chat::ChangeMessage>(ann_, secret, chat::MessageChange::edit, "secret, edited");
+  const chat::MessageId reply = world_.say(ann_, room, "reply", secret).message.id;
+  world_.act<chat::ChangeMessage>(ann_, reply, chat::MessageChange::pin);
+  for (int i = 0; i < 1'000; ++i) {
+    world_.say(ann_, room, "small talk");
+  }
+  world_.act<chat::ChangeMessage>(ann_, secret, chat::MessageChange::retract);
+  EventRing ring(kWholeRing, SIZE_MAX, {});
+  ring.push(world_.position(), world_.events);
+  EXPECT_EQ(ring.events_examined(), 4U);
+  EXPECT_THAT(texts_in(ring), ::testing::AllOf(::testing::HasSubstr("reply"),
+                                               ::testing::Not(::testing::HasSubstr("secret"))));
 }
 
 }  // namespace
