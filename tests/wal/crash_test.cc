@@ -2,6 +2,7 @@
 // not is there as a whole or not at all, and what a recovery has once told stays.
 #include <gmock/gmock.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <functional>
 #include <map>
@@ -471,6 +472,65 @@ TEST(LogCrash, J18_an_overridden_suffix_does_not_come_back_when_segments_go) {
         ASSERT_EQ(stored.term, raft::Term(stored.index < raft::Index(10) ? 1 : 2)) << k;
       }
     }
+  }
+}
+
+// The disk thread deletes one segment at a time and stores the waiting batches in between. These batches
+// start new segments, override an entry, change the vote and move the compaction point while old segments
+// remain.
+std::vector<Step> steps_between_deletions() {
+  const auto delete_segment = [](Log& log) -> DiskResult<void> {
+    const auto deleted = log.delete_covered();
+    if (!deleted) return std::unexpected(deleted.error());
+    EXPECT_TRUE(*deleted) << "the workload has run out of covered segments";
+    return {};
+  };
+  const Step delete_one = {.on_log = delete_segment, .on_model = [](Model&) {}};
+  const auto record_point = [](const raft::CompactionPoint& at) {
+    return Step{.on_log = [at](Log& log) { return log.compact(at); },
+                .on_model = [at](Model& model) { model.compact(at); }};
+  };
+  return {record_point(point(15, 1)),
+          delete_one,
+          store({batch({entry(21, 1, "fits into the current segment")})}),
+          delete_one,
+          store({batch({entry(22, 1, std::string(3000, 'n'))})}),
+          delete_one,
+          store({vote(2, 1), batch({entry(19, 2, std::string(3000, 'o'))})}),
+          delete_one,
+          record_point(point(18, 1)),
+          delete_one,
+          store({batch({entry(20, 2, "after the last deletion")})})};
+}
+
+TEST(LogCrash, appends_between_segment_deletions_survive_a_power_failure_at_every_operation) {
+  constexpr std::uint64_t kVariants = 8;  // of what the power failure loses
+  bool finished = false;
+  for (std::uint64_t run = 0; !finished || run % kVariants != 0; ++run) {
+    const std::uint64_t k = run / kVariants;
+    FaultyFileSystem disk(run);
+    make_data_folder(disk);
+    Allowed allowed;
+    {
+      auto [log, recovered] = must_open(disk, options(run));
+      for (std::uint64_t index = 1; index <= 20; ++index) {
+        raft::StorageBatch next = index == 1 ? vote(1, 2) : raft::StorageBatch();
+        next.entries = {entry(index, 1, std::string(800, 'e'))};
+        ASSERT_TRUE(log.append(next));
+        allowed.under_way.apply(next);
+      }
+      disk.inject(DiskFault::power_fails, k);
+      finished = std::ranges::all_of(steps_between_deletions(), [&](const Step& step) {
+        allowed.acknowledged = allowed.under_way;
+        step.on_model(allowed.under_way);
+        return step.on_log(log).has_value();
+      });
+      if (finished) allowed.acknowledged = allowed.under_way;
+    }
+    disk.clear_faults();
+    disk.crash();
+    expect_recovers(disk, allowed, run + 11, "power failed at operation " + std::to_string(k));
+    ASSERT_FALSE(HasFailure());
   }
 }
 
