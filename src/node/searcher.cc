@@ -14,6 +14,7 @@ constexpr std::chrono::seconds kIndexLook{1};
 constexpr std::chrono::seconds kRestAfterFailure{10};
 constexpr std::chrono::milliseconds kCatchUpTime{700};  // that a search waits for the index
 constexpr std::uint64_t kBusyEntries = 100;             // since the last look
+constexpr std::chrono::seconds kPurgeTimeAtStop{1};
 
 }  // namespace
 
@@ -48,9 +49,10 @@ void Searcher::run(const std::stop_token& stop) {
   auto next_look = Clock::now() + kIndexLook;
   std::uint64_t applied_at_look = 0;
   bool has_work = false;
+  bool is_busy = false;
   bool is_missed = false;  // somebody was told that it is incomplete
   while (!stop.stop_requested()) {
-    for (Search& search : queue_.pop_all_until(has_work ? Clock::now() : next_look)) {
+    for (Search& search : queue_.pop_all_until(has_work || is_purge_due() ? Clock::now() : next_look)) {
       search.deadline = stop.stop_requested() ? Deadline() : search.deadline;
       auto found = answer(search);
       is_missed = is_missed || (found && !found->is_complete);
@@ -59,14 +61,14 @@ void Searcher::run(const std::stop_token& stop) {
     if (Clock::now() >= next_look) {
       next_look = Clock::now() + kIndexLook;
       const std::uint64_t applied = progress_.applied;
-      const bool is_busy = applied > std::exchange(applied_at_look, applied) + kBusyEntries;
-      has_work = (is_missed || !is_busy) && (progress_.committed != complete_at_ || !index_.has_file());
+      is_busy = applied > std::exchange(applied_at_look, applied) + kBusyEntries;
+      has_work = progress_.committed != complete_at_ || !index_.has_file();
       if (!has_work) {
         reader_.reset();  // it would keep a file that was replaced
       }
     }
     if (has_work) {
-      const auto progress = step();
+      const auto progress = step(is_busy && !is_missed ? Scope::changes_only : Scope::everything);
       has_work = progress && *progress != Progress::complete && ports_.has_space();
       is_missed = is_missed && has_work;
       if (!progress && !is_state_broken(progress.error())) {
@@ -74,6 +76,38 @@ void Searcher::run(const std::stop_token& stop) {
         next_look = Clock::now() + kRestAfterFailure;
       }
     }
+    if (is_purge_due()) {
+      purge_step();
+    }
+  }
+  purge_before_stop();
+}
+
+bool Searcher::is_purge_due() const {
+  return purge_schedule_.is_due(std::chrono::steady_clock::now()) && index_.needs_purge() &&
+         ports_.has_space();
+}
+
+void Searcher::purge_step() {
+  const auto began = std::chrono::steady_clock::now();
+  const auto has_more = index_.purge_step();
+  purge_schedule_.on_step(began, std::chrono::steady_clock::now(), has_more.value_or(false));
+  if (!has_more) {
+    spdlog::warn("{}", has_more.error().message);
+    complete_at_ = 0;  // the next step opens the index again
+  }
+}
+
+// A stopped node may stay stopped for long, so it does not wait for the schedule.
+void Searcher::purge_before_stop() {
+  const auto until = std::chrono::steady_clock::now() + kPurgeTimeAtStop;
+  const auto may_go_on = [&] { return std::chrono::steady_clock::now() < until && ports_.has_space(); };
+  bool has_changes = index_.has_file() && progress_.committed != complete_at_;
+  while (has_changes && may_go_on()) {
+    has_changes = step(Scope::changes_only).value_or(Progress::complete) != Progress::complete;
+  }
+  while (index_.needs_purge() && may_go_on()) {
+    purge_step();
   }
 }
 
@@ -98,15 +132,17 @@ base::Result<void> Searcher::begin_snapshot() {
   return {};
 }
 
-base::Result<Searcher::Progress> Searcher::step() {
+base::Result<Searcher::Progress> Searcher::step(Scope scope) {
   if (!ports_.has_space()) {
+    reader_.reset();  // it would keep a replaced state file on the disk
     return Progress::behind;
   }
   if (const auto begun = begin_snapshot(); !begun) {
     return std::unexpected(begun.error());
   }
-  auto progress = index_.follow(*reader_);
-  complete_at_ = progress == Progress::complete ? reader_->applied().value() : 0;
+  auto progress = index_.follow(*reader_, scope);
+  complete_at_ =
+      scope == Scope::everything && progress == Progress::complete ? reader_->applied().value() : 0;
   reader_->end();
   return progress;
 }

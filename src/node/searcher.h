@@ -1,6 +1,7 @@
 // Searcher: the thread of the search index. It follows what the state has committed, and asks nothing of the
-// apply thread. While the node is busy it rests, so that sends pay nothing; a search then catches up first.
-// Owned by: the replica. submit: any thread; callbacks run on its own.
+// apply thread. While the node is busy it adds no messages, so that sends pay nothing; a search then catches
+// up first. Edits and deletions are always followed, and their old words are purged from the file. Owned by:
+// the replica. submit: any thread; callbacks run on its own.
 #pragma once
 
 #include <functional>
@@ -11,6 +12,7 @@
 #include "chat/search_index.h"
 #include "node/applier.h"
 #include "node/chat_node.h"
+#include "node/purge_schedule.h"
 #include "node/state_file.h"
 
 namespace parley::node {
@@ -32,10 +34,14 @@ class Searcher {
 
  private:
   using Progress = chat::SearchIndex::Progress;
+  using Scope = chat::SearchIndex::Scope;
 
   void run(const std::stop_token& stop);
   [[nodiscard]] base::Result<void> begin_snapshot();
-  [[nodiscard]] base::Result<Progress> step();
+  [[nodiscard]] base::Result<Progress> step(Scope scope = Scope::everything);
+  [[nodiscard]] bool is_purge_due() const;
+  void purge_step();
+  void purge_before_stop();
   [[nodiscard]] base::Result<Found> answer(const Search& search);
 
   const StateFile& file_;
@@ -47,6 +53,7 @@ class Searcher {
   std::unique_ptr<chat::Reader> reader_;
   std::uint64_t opening_ = 0;
   std::uint64_t complete_at_ = 0;  // the index has nothing to do up to this position
+  PurgeSchedule purge_schedule_;
   std::jthread thread_;
 };
 

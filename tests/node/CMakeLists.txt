@@ -6,6 +6,7 @@ parley_test(node_peer_codec_test SOURCES peer_codec_test.cc DEPENDS parley_node)
 parley_test(node_parts_test
   SOURCES call_router_test.cc call_server_test.cc cluster_clock_test.cc core_inbox_test.cc core_loop_test.cc folder_refusals_test.cc founding_test.cc
     house_pace_test.cc join_test.cc log_jobs_test.cc log_keeper_test.cc processes_test.cc raft_log_test.cc read_router_test.cc space_test.cc snapshot_parts_test.cc snapshot_taker_test.cc state_verdict_test.cc write_router_test.cc batch_pace_test.cc
+    purge_schedule_test.cc
   DEPENDS parley_node parley_sim_disk)
 parley_test(node_applier_test SOURCES applier_test.cc reader_pool_test.cc DEPENDS node_test_cluster SQLiteCpp)
 parley_test(node_snapshot_test SOURCES snapshot_test.cc DEPENDS node_test_cluster)

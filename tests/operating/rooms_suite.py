@@ -6,7 +6,7 @@ import select
 import subprocess
 import unittest
 
-from ground import BUILD, Team, wait_until
+from ground import BUILD, Team, register, send, wait_until, write
 from town import Town
 
 
@@ -77,6 +77,31 @@ class Rooms(Team):
         self.by("nobody", "cluster", "verify", "--data", self.folder / "n1")  # all have applied it
         for words in (("watch", "--all", "--after", joined, "--count", 4), ("history", "#late"), ("search", "answer")):
             self.assertRegex(self.by("bob", "--json", *words), "(?s)^(?!.*secret).*answer")
+
+    def test_a_removed_member_replays_nothing_of_the_room(self) -> None:
+        self.move_in()
+        self.by("ann", "send", "#große runde", "secret")
+        self.by("ann", "room", "remove", "große runde", "bob")
+        self.by("ann", "send", "bob", "goodbye")
+        self.by("nobody", "cluster", "verify", "--data", self.folder / "n1")  # waits until all nodes have applied the removal
+        self.assertRegex(self.by("bob", "--json", "watch", "--all", "--after", 0, "--count", 2), "(?s)^(?!.*secret).*goodbye")
+
+    def test_retracted_words_leave_the_index_file_of_a_busy_node(self) -> None:
+        node = self.cluster(1, "alone")
+        node.start()
+        token = register(node)
+
+        def is_on_disk(ending: str) -> bool:
+            return any(ending.encode() in path.read_bytes() for path in (node.folder / "n1").glob("search.db*"))
+
+        def is_purged_under_load() -> bool:
+            send(node, token, ["small talk"] * 200)
+            return not is_on_disk("doorcode")
+        sent = write(node, "MessageService/SendMessage", token, recipient="ann", body="4711doorcode")
+        wait_until(lambda: is_on_disk("doorcode"), "the message is indexed")
+        send(node, token, ["small talk"] * 200)
+        write(node, "MessageService/RetractMessage", token, messageId=sent["position"])
+        wait_until(is_purged_under_load, "the word has left the index file")
 
     def test_terminals_talk_ring_and_are_seen_online_at_every_node(self) -> None:
         self.move_in()

@@ -1,0 +1,37 @@
+// Decides when the searcher may purge deleted words from the search index.
+//
+// A pass rewrites each shard that had a deletion, however many deletions that shard had. The pause after a
+// pass lets further deletions accumulate. The pause is proportional to the time that the pass took, so a
+// small index is purged at once, and its upper limit bounds how long deleted words stay on disk
+// (docs/rooms.md). Owned by the Searcher and used on its thread.
+#pragma once
+
+#include <algorithm>
+#include <chrono>
+#include <utility>
+
+namespace parley::node {
+
+class PurgeSchedule {
+ public:
+  using Clock = std::chrono::steady_clock;
+
+  [[nodiscard]] bool is_due(Clock::time_point now) const { return now >= next_pass_; }
+
+  // Records one step of a pass. `has_more` is false for the last step.
+  void on_step(Clock::time_point began, Clock::time_point ended, bool has_more) {
+    pass_time_ += ended - began;
+    if (!has_more) {
+      next_pass_ = ended + std::min(kPauseFactor * std::exchange(pass_time_, {}), kLongestPause);
+    }
+  }
+
+ private:
+  static constexpr int kPauseFactor = 50;
+  static constexpr Clock::duration kLongestPause = std::chrono::seconds(30);
+
+  Clock::time_point next_pass_;
+  Clock::duration pass_time_{};
+};
+
+}  // namespace parley::node
