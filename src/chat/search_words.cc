@@ -29,9 +29,9 @@ constexpr auto kSpellings = std::to_array<std::pair<char32_t, std::u32string_vie
     {U'\u06a9', U"\u0643"},  // keheh: kaf
     {U'\u06cc', U"\u064a"},  // Farsi yeh: yeh
     {U'\u0649', U"\u064a"},  // alef maksura: yeh
-    {U'\u0629', U"\u0647"},  // teh marbuta: heh
+    {U'\u0629', U"\u0647"},  // ta marbuta: heh
     {U'\u06c1', U"\u0647"},  // heh goal: heh
-    {U'\u06c3', U"\u0647"},  // teh marbuta goal: heh
+    {U'\u06c3', U"\u0647"},  // ta marbuta goal: heh
     {U'\u06d5', U"\u0647"},  // ae: heh
     {U'\u0671', U"\u0627"},  // alef wasla: alef
 });

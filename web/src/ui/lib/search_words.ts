@@ -32,14 +32,14 @@ const kWord = new RegExp([
 function asciiDigit(digit: string): string {
   const code = digit.codePointAt(0) ?? 0;
   let first = code;
-  while (/\p{Nd}/u.test(String.fromCodePoint(first - 1))) first -= 1;
+  while (/\p{Decimal_Number}/u.test(String.fromCodePoint(first - 1))) first -= 1;
   return String((code - first) % 10);
 }
 
 function normalized(cluster: string): string {
   // Converting to upper case first approximates Unicode case folding.
   const folded = cluster.normalize('NFKD').toUpperCase().toLowerCase().replace(/\p{Default_Ignorable_Code_Point}/gu, '');
-  const plain = Array.from(folded.replace(kOptionalMark, '').replace(/\p{Nd}/gu, asciiDigit), (char) => kSpellings[char] ?? char).join('');
+  const plain = Array.from(folded.replace(kOptionalMark, '').replace(/\p{Decimal_Number}/gu, asciiDigit), (char) => kSpellings[char] ?? char).join('');
   const isSign = /^\p{No}/u.test(cluster) ? !kSuperscriptOrSubscript.test(cluster) : /^[\p{So}\p{Sc}]/u.test(cluster) && Array.from(plain).length > 1;
   return (isSign || cluster.startsWith('\u200b') ? ` ${plain} ` : plain).normalize('NFC');
 }
