@@ -1,11 +1,13 @@
 #include "parley/cluster_status.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <mutex>
 #include <set>
 #include <thread>
+#include <utility>
 
 #include "base/address.h"
 #include "parley/terminal_text.h"
@@ -73,6 +75,30 @@ std::string seen_row(const v1::Node& node, const v1::GetStatusResponse& by) {
   const std::string what =
       fmt::format("{}, as node {} sees it", node.healthy() ? "in touch" : seen_ago(node), by.node_id());
   return fmt::format("{:>4}  {:<10}  {:<46}  {}", node.id(), role, what, addresses_of(&node));
+}
+
+// A cluster with learners tolerates fewer failures than its number of nodes suggests. Empty if all nodes
+// vote.
+std::string reduced_tolerance_note(const v1::GetStatusResponse& status) {
+  std::vector<std::uint32_t> learners;
+  int voters = 0;
+  int reachable_voters = 0;
+  for (const v1::Node& node : status.nodes()) {
+    if (node.suffrage() == v1::SUFFRAGE_LEARNER) {
+      learners.push_back(node.id());
+    } else {
+      ++voters;
+      reachable_voters += node.healthy() || node.id() == status.node_id() ? 1 : 0;
+    }
+  }
+  if (learners.empty()) {
+    return "";
+  }
+  const int may_fail = std::max(0, reachable_voters - (voters / 2 + 1));
+  return fmt::format("voters: {} of {} nodes, and {} of them may fail now; not voting until {}: node{} {}",
+                     voters, status.nodes_size(), may_fail == 0 ? "none" : std::to_string(may_fail),
+                     status.nodes_size() == 2 ? "a third node joins" : "connected and caught up",
+                     learners.size() == 1 ? "" : "s", fmt::join(learners, ", "));
 }
 
 // The one that says so in the newest term.
@@ -157,6 +183,9 @@ std::vector<std::string> status_table(const v1::GetStatusResponse& first, const 
     } else {
       lines.push_back(silent_row(*named, leader));
     }
+  }
+  if (std::string note = reduced_tolerance_note(leader != nullptr ? *leader : first); !note.empty()) {
+    lines.push_back(std::move(note));
   }
   for (const auto& [id, view] : views) {
     if (!view.trouble().empty()) {

@@ -163,19 +163,20 @@ void Stewardship::note_leader(const Core& core) {
 
 void Stewardship::watch(const Status& status, const Candidacies& candidacies) {
   std::erase_if(watches_, [&](const auto& watched) { return find_peer(status, watched.first) == nullptr; });
+  // The configuration does not say whether a learner has been a voter. A leader assumes so of every learner
+  // that it inherits, because promoting a new member early costs less than promoting a former voter late.
+  const bool is_new = std::exchange(reign_->has_watched, true);
   for (const PeerStatus& peer : status.peers) {
-    // Whoever is new here has as long as the others before it is gone.
-    Watch& watched = watches_.try_emplace(peer.member, Watch{.heard_at = now_}).first->second;
+    // A new peer counts as just heard from, so it gets the full timeout.
+    Watch& watched =
+        watches_.try_emplace(peer.member, Watch{.heard_at = now_, .is_new = is_new}).first->second;
     if (peer.recently_active) watched.heard_at = now_;
     if (!is_well(status, peer.member) || !is_fit(candidacies, peer.member.id)) {
       watched.well_since.reset();
     } else if (!watched.well_since) {
       watched.well_since = now_;
     }
-    const bool votes = contains(status.configuration.voters, peer.member);
-    if (watched.votes && !votes) ++records_[peer.member.id].demotions;
-    watched.votes = votes;
-    if (votes && was_well_for(peer.member, limits_.forgiven_ticks)) records_[peer.member.id].demotions = 0;
+    if (contains(status.configuration.voters, peer.member)) watched.is_new = false;
   }
 }
 
@@ -207,11 +208,20 @@ Stewardship::Record Stewardship::record_of(NodeId id) const {
 
 // ---- what a leader does by itself ----
 
+// Until a returning voter is promoted, the cluster tolerates fewer failures than its size promises. A node
+// that comes and goes still causes at most two changes per `gone_ticks`.
+bool Stewardship::may_vote(const Status& status, const Member& learner) const {
+  const auto watched = watches_.find(learner);
+  const PeerStatus* peer = find_peer(status, learner);
+  if (watched == watches_.end() || peer == nullptr) return false;
+  if (watched->second.is_new) return was_well_for(learner, limits_.settled_ticks);
+  // A node that is unfit to lead can still vote, if it shows that its disk stores the log.
+  return was_well_for(learner, 0) || (is_well(status, learner) && peer->match >= status.commit);
+}
+
 std::vector<Member> Stewardship::settled_learners(const Status& status) const {
   std::vector<Member> settled = status.configuration.learners;
-  std::erase_if(settled, [&](const Member& learner) {
-    return !was_well_for(learner, doubled(limits_.settled_ticks, record_of(learner.id).demotions));
-  });
+  std::erase_if(settled, [&](const Member& learner) { return !may_vote(status, learner); });
   // Of two voters each needs the other, and the cluster would stop with either. The second waits for a third.
   if (status.configuration.voters.size() == 1 && settled.size() == 1) settled.clear();
   return settled;

@@ -32,8 +32,8 @@ struct StewardshipLimits {
   std::size_t min_voters = 3;   // whoever is gone, so many stay voters
   // Nobody takes the place of a member that was heard within this time.
   std::uint64_t lives_ticks = 250;
-  // A learner votes after it has kept up for so long without a break; doubled each time that it fell silent
-  // as a voter and had to learn again.
+  // A new member becomes a voter after it has kept up for this long without a break. A demoted voter that
+  // returns does not wait: it is promoted as soon as its log is current.
   std::uint64_t settled_ticks = 100;
   // A voter that is silent for so long is gone.
   std::uint64_t gone_ticks = 500;
@@ -114,17 +114,17 @@ class Stewardship {
   struct Watch {
     std::uint64_t heard_at = 0;
     std::optional<std::uint64_t> well_since;  // in touch and caught up without a break
-    bool votes = false;
+    bool is_new = false;                      // this leader added the member, which has not been a voter yet
   };
   // What outlives a leader's term, by id: how often.
   struct Record {
-    std::uint32_t demotions = 0;
     std::uint32_t leaderships_lost = 0;
   };
   struct Reign {
     Member leader;
     Term term;
     std::uint64_t since = 0;
+    bool has_watched = false;  // `watches_` has the members that this node inherited as the leader
   };
 
   void note_leader(const Core& core);
@@ -133,6 +133,7 @@ class Stewardship {
   [[nodiscard]] bool was_well_for(const Member& member, std::uint64_t ticks) const;
   [[nodiscard]] std::uint64_t doubled(std::uint64_t ticks, std::uint32_t times) const;
   [[nodiscard]] Record record_of(NodeId id) const;
+  [[nodiscard]] bool may_vote(const Status& status, const Member& learner) const;
   [[nodiscard]] std::vector<Member> settled_learners(const Status& status) const;
   [[nodiscard]] std::vector<Member> gone_voters(const Status& status, std::size_t voters) const;
   [[nodiscard]] std::optional<Decision> improve_members(const Status& status) const;

@@ -13,6 +13,9 @@
 namespace parley::raft::testing {
 namespace {
 
+// Enough to catch up and to commit a change of members, and less than a new member waits.
+constexpr int kTicksToReturn = 5;
+
 StewardAnswer refused(StewardError why, std::vector<NodeId> nodes = {}) {
   return std::unexpected(StewardRefusal{.why = why, .nodes = std::move(nodes)});
 }
@@ -122,7 +125,7 @@ TEST_F(StewardshipTest, one_of_five_that_is_gone_stays_a_voter) {
   EXPECT_EQ(cluster.changes, 0);
 }
 
-TEST_F(StewardshipTest, who_comes_and_goes_all_the_time_changes_little) {
+TEST_F(StewardshipTest, a_voter_that_keeps_returning_is_promoted_at_once_every_time) {
   StewardedCluster cluster(3);
   cluster.tick(20);
   cluster.start_empty("4");
@@ -132,14 +135,46 @@ TEST_F(StewardshipTest, who_comes_and_goes_all_the_time_changes_little) {
   for (int i = 0; i < 40; ++i) {
     cluster.crash("4");
     cluster.tick(30);
+    ASSERT_EQ(cluster.members(), "1 2 3 + 4") << "absence " << i;
     cluster.restart("4");
-    cluster.tick(25);
+    cluster.tick(kTicksToReturn);
+    ASSERT_EQ(cluster.members(), "1 2 3 4") << "absence " << i;
   }
-  // It is demoted, and votes again after 5, 10, 20 ticks; the next wait is longer than it stays.
-  EXPECT_GE(cluster.changes, 3);
-  EXPECT_LE(cluster.changes, 8);
-  cluster.tick(static_cast<int>(StewardedCluster::kLimits.settled_ticks) << 6);
-  EXPECT_EQ(cluster.members(), "1 2 3 4");
+  EXPECT_EQ(cluster.changes, 2 * 40) << "one demotion and one promotion per absence";
+}
+
+TEST_F(StewardshipTest, five_survive_two_failures_right_after_two_demoted_voters_return) {
+  for (const bool changes_leader : {false, true}) {
+    SCOPED_TRACE(changes_leader ? "another leader promotes them" : "the same leader promotes them");
+    StewardedCluster cluster(5);
+    cluster.tick(20);
+    ASSERT_TRUE(cluster.ask(transfer(cluster, 1)).has_value());
+    cluster.tick(5);
+    cluster.crash("4");
+    cluster.crash("5");
+    ASSERT_TRUE(becomes(cluster, "1 2 3 + 4 5"));
+    if (changes_leader) {
+      ASSERT_TRUE(cluster.ask(transfer(cluster, 2)).has_value());
+      ASSERT_TRUE(cluster.tick_until([&] { return cluster.leader() == "2"; }));
+    }
+    cluster.restart("4");
+    cluster.restart("5");
+    cluster.tick(kTicksToReturn);
+    ASSERT_EQ(cluster.members(), "1 2 3 4 5");
+    cluster.crash("1");
+    cluster.crash("2");
+    EXPECT_TRUE(cluster.works());
+  }
+}
+
+TEST_F(StewardshipTest, a_new_member_must_keep_up_for_a_while_before_it_votes) {
+  StewardedCluster cluster(3);
+  cluster.tick(20);
+  cluster.start_empty("4");
+  ASSERT_TRUE(becomes(cluster, "1 2 3 + 4"));
+  cluster.tick(static_cast<int>(StewardedCluster::kLimits.settled_ticks) - 2);
+  EXPECT_EQ(cluster.members(), "1 2 3 + 4");
+  EXPECT_TRUE(becomes(cluster, "1 2 3 4"));
 }
 
 // Machines die, come back, and come back without their logs, one at a time and as long as the voters that
