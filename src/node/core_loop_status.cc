@@ -36,7 +36,7 @@ std::string CoreLoop::trouble() const {
   if (std::string full = room_.trouble(); !full.empty()) {
     return full;
   }
-  if (const std::string_view why = log_.why_not_leading(); !why.empty() && !is_stopping_) {
+  if (const std::string_view why = log_.trouble(); !why.empty() && !is_stopping_) {
     return std::string(why);
   }
   if (writes_.is_leaderless(now_)) {
@@ -80,7 +80,7 @@ PeerView CoreLoop::view_of(const raft::Member& member, bool is_voter, const raft
   if (heard != heard_at_.end()) {
     view.last_contact_ms = elapsed_ms(heard->second, now_);
   }
-  // Followers say nothing to each other: there the open link is the sign of life.
+  // Followers of older releases send nothing to each other, so an open link counts as a sign of life.
   view.healthy = is_heard(member.id) || (status.role != raft::Role::leader && links_.contains(member.id));
   return view;
 }

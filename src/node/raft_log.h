@@ -88,6 +88,8 @@ class RaftLog final : public OrderedLog {
   [[nodiscard]] const raft::Core& core() const { return core_; }
   // Why this node does not lead now, for people; empty: it may.
   [[nodiscard]] std::string_view why_not_leading() const { return fitness_.why_not(); }
+  // The same, but also reports the stalled disk of a leader that stays in office.
+  [[nodiscard]] std::string_view trouble() const { return fitness_.trouble(); }
 
  private:
   void offer_batches();

@@ -25,5 +25,5 @@ endif()
 parley_library(parley_raft
   SOURCES abdication.cc codec.cc config.cc core.cc describe.cc durability.cc election.cc fitness.cc following.cc hash.cc invariants.cc
           leading.cc log.cc machine.cc membership.cc progress.cc quorum.cc ranked_campaign.cc read_index.cc reads.cc sending.cc
-          stewardship.cc stored_places.cc
+          stewardship.cc stored_places.cc disk_comparison.cc
   DEPENDS parley_base fmt::fmt)

@@ -197,6 +197,8 @@ std::expected<Index, ProposeError> Core::propose(Payload data) {
   return propose_command(*machine_, std::move(data));
 }
 
+std::expected<Index, ProposeError> Core::propose_no_op() { return raft::propose_no_op(*machine_); }
+
 std::expected<Index, ChangeRefusal> Core::propose_configuration(const Configuration& next) {
   return propose_change(*machine_, next);
 }

@@ -143,6 +143,9 @@ class Core {
   // Output.
   [[nodiscard]] std::expected<Index, ProposeError> propose(Payload data);
 
+  // Appends an entry without data (EntryKind::no_op), which followers store and acknowledge like any other.
+  [[nodiscard]] std::expected<Index, ProposeError> propose_no_op();
+
   // Joint consensus (Raft thesis 4.3); one change at a time. `next` is where the change leads, never joint
   // itself. next.leaves_joint_by_itself: the leader goes all the way alone (through a joint configuration
   // unless at most one voter comes or goes). Otherwise a joint one is entered, and left when the same `next`

@@ -1,8 +1,19 @@
 #include "raft/fitness.h"
 
+#include <algorithm>
+
 namespace parley::raft {
+namespace {
+
+// In election timeouts: about five seconds by default. After that a leader resigns even if no other disk is
+// better, so that clients get an error instead of waiting for their deadlines.
+constexpr std::uint64_t kMaxBlockedTimeouts = 16;
+
+}  // namespace
+
 void Fitness::tick(Core& core) {
   ++ticks_;
+  comparison_.tick(core, blocked_ticks());
   look(core);
 }
 
@@ -11,10 +22,18 @@ void Fitness::batch_leaves(std::uint64_t number) { on_the_way_.push_back({number
 void Fitness::batch_stored(std::uint64_t number) {
   while (!on_the_way_.empty() && on_the_way_.front().number <= number) {
     on_the_way_.pop_front();
+    last_stored_tick_ = ticks_;
+    comparison_.own_write_completed();
   }
 }
 
-std::string_view Fitness::why_not() const {
+std::uint64_t Fitness::blocked_ticks() const {
+  return on_the_way_.empty() ? 0 : ticks_ - std::max(on_the_way_.front().since_tick, last_stored_tick_);
+}
+
+std::string_view Fitness::why_not() const { return is_fit() ? "" : trouble(); }
+
+std::string_view Fitness::trouble() const {
   if (!can_apply_) {
     return "the state cannot be written";
   }
@@ -28,6 +47,9 @@ void Fitness::look(Core& core) {
   const auto timeout_ticks = static_cast<std::uint64_t>(core.config().timing.election_timeout_ticks);
   // The oldest alone: under load there is always a batch on its way.
   is_disk_stalled_ = !on_the_way_.empty() && ticks_ - on_the_way_.front().since_tick > timeout_ticks / 2;
+  const bool should_yield = core.role() != Role::leader || comparison_.are_others_better() ||
+                            blocked_ticks() > kMaxBlockedTimeouts * timeout_ticks;
+  is_unfit_by_disk_ = is_disk_stalled_ && (is_unfit_by_disk_ || should_yield);
   if (is_fit() != may_campaign_) {
     may_campaign_ = is_fit();
     core.may_campaign(may_campaign_);

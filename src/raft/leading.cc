@@ -168,6 +168,13 @@ std::expected<Index, ProposeError> propose_command(Machine& machine, Payload dat
   return append_own(machine, *leader, EntryKind::command, std::move(data), std::nullopt);
 }
 
+std::expected<Index, ProposeError> propose_no_op(Machine& machine) {
+  Leader* leader = machine.leading();
+  if (leader == nullptr) return std::unexpected(ProposeError::not_leader);
+  if (leader->transfer) return std::unexpected(ProposeError::transferring);
+  return append_own(machine, *leader, EntryKind::no_op, Payload(), std::nullopt);
+}
+
 std::expected<Index, ChangeRefusal> propose_change(Machine& machine, const Configuration& target) {
   Leader* leader = machine.leading();
   if (leader == nullptr) return refusal(ChangeError::not_leader, "this node does not lead");

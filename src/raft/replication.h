@@ -25,6 +25,7 @@ void start_leading(Machine& machine);
 [[nodiscard]] bool term_has_commit(const Machine& machine, const Leader& leader);
 
 [[nodiscard]] std::expected<Index, ProposeError> propose_command(Machine& machine, Payload data);
+[[nodiscard]] std::expected<Index, ProposeError> propose_no_op(Machine& machine);
 [[nodiscard]] std::expected<Index, ChangeRefusal> propose_change(Machine& machine,
                                                                  const Configuration& target);
 void transfer(Machine& machine, const Member& target, bool by_order);

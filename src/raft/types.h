@@ -47,7 +47,7 @@ struct Configuration {
 
 enum class EntryKind : std::uint8_t {
   founding = 1,       // entry 1 of every log: encoded Founding
-  no_op = 2,          // first entry of a leader's term; no data
+  no_op = 2,          // no data: the first entry of a leader's term, or a probe of the followers' disks
   configuration = 3,  // encoded Configuration
   command = 4,        // bytes that only the state machine understands
 };

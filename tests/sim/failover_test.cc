@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "effort.h"
+#include "sim/random.h"
 
 namespace parley::sim {
 namespace {
@@ -83,6 +84,69 @@ TEST(Failover, a_leader_that_is_ill_hands_over) {
       EXPECT_LT(longest, limit);
     }
   }
+}
+
+// The nodes notice a stall of their common disk, and its end, at slightly different times.
+TEST(Failover, a_leader_stays_while_all_disks_stall_together) {
+  for (std::uint64_t seed = 1; seed <= kSeeds / 30; ++seed) {
+    Rng rng(seed);
+    const std::uint32_t nodes = seed % 3 == 0 ? 5 : 3;
+    std::vector<DiskStall> stalls;
+    Duration begins{0};
+    for (const Duration lasts : {Duration(200'000), Duration(500'000), Duration(2'000'000)}) {
+      for (std::size_t node = 0; node < nodes; ++node) {
+        const Duration delay = rng.between(Duration(0), Duration(30'000));
+        stalls.push_back({.node = node, .begins = begins + delay, .lasts = lasts});
+      }
+      begins += lasts + Duration(300'000);
+    }
+    EXPECT_FALSE(time_until_leader_resigns({.seed = seed, .nodes = nodes}, Traffic::steady, stalls))
+        << "seed " << seed;
+  }
+}
+
+// The followers have stored more than the leader, but only because the stall reached them a moment later.
+TEST(Failover, a_leader_stays_when_a_common_stall_hits_its_write_first) {
+  const std::vector<DiskStall> stalls = {{.node = 0, .lasts = Duration(1'000'000)},
+                                         {.node = 1, .begins = Duration(20'000), .lasts = Duration(950'000)},
+                                         {.node = 2, .begins = Duration(20'000), .lasts = Duration(950'000)}};
+  EXPECT_FALSE(time_until_leader_resigns({}, Traffic::single_write, stalls));
+}
+
+TEST(Failover, a_leader_stays_when_too_few_disks_work_to_elect_another) {
+  EXPECT_FALSE(time_until_leader_resigns(
+      {}, Traffic::steady,
+      {{.node = 0, .lasts = Duration(1'000'000)}, {.node = 1, .lasts = Duration(1'000'000)}}));
+}
+
+TEST(Failover, a_leader_stays_when_its_stall_is_no_worse_than_the_followers_recent_ones) {
+  std::vector<DiskStall> stalls = {{.node = 1, .lasts = Duration(300'000)},
+                                   {.node = 2, .begins = Duration(500'000), .lasts = Duration(300'000)},
+                                   {.node = 0, .begins = Duration(1'000'000), .lasts = Duration(400'000)}};
+  EXPECT_FALSE(time_until_leader_resigns({}, Traffic::steady, stalls));
+  stalls.back().lasts = Duration(3'000'000);
+  const auto resigned = time_until_leader_resigns({}, Traffic::steady, stalls);
+  ASSERT_TRUE(resigned) << "a disk that hangs is worse";
+  EXPECT_LT(*resigned - stalls.back().begins, 4 * kElectionTimeout);
+}
+
+TEST(Failover, an_idle_leader_whose_disk_hangs_hands_over_as_fast_as_a_busy_one) {
+  for (std::uint64_t seed = 1; seed <= kSeeds / 60 + 1; ++seed) {
+    const auto resigned = time_until_leader_resigns({.seed = seed}, Traffic::single_write,
+                                                    {{.node = 0, .lasts = Duration(3'000'000)}});
+    ASSERT_TRUE(resigned) << "seed " << seed;
+    EXPECT_LT(*resigned, kElectionTimeout * 2 / 3) << "seed " << seed;
+  }
+}
+
+TEST(Failover, a_leader_resigns_when_all_disks_hang_for_long) {
+  constexpr Duration kHang{8'000'000};
+  const auto resigned = time_until_leader_resigns(
+      {}, Traffic::steady,
+      {{.node = 0, .lasts = kHang}, {.node = 1, .lasts = kHang}, {.node = 2, .lasts = kHang}});
+  ASSERT_TRUE(resigned);
+  EXPECT_GT(*resigned, Duration(4'000'000));
+  EXPECT_LT(*resigned, Duration(6'000'000));
 }
 
 TEST(Failover, a_leader_that_is_ill_stays_until_the_last_follower_has_everything) {

@@ -1,5 +1,6 @@
 #include "sim/shipped/failover.h"
 
+#include <algorithm>
 #include <utility>
 #include <vector>
 
@@ -132,6 +133,33 @@ std::optional<IllFavourite> favour_the_ill(std::uint64_t seed, std::size_t times
   cluster.run_for(kLongReign);
   result.does_choice_stay = cluster.leader() == chosen;
   return result;
+}
+
+std::optional<Duration> time_until_leader_resigns(const FailoverOptions& options, Traffic traffic,
+                                                  const std::vector<DiskStall>& stalls) {
+  constexpr Duration kSettles{2'000'000};
+  CalmCluster calm(options);
+  ShippedCluster& cluster = calm.cluster();
+  ShippedNode& leader = calm.leader();
+  if (traffic == Traffic::single_write) {
+    cluster.people->stop();
+    cluster.run_for(kSettles);
+    leader.write(chat::Tick{}, kWithin, [](const base::Result<chat::CommandResult>&) {});
+  }
+  std::vector<ShippedNode*> nodes = calm.followers();
+  nodes.insert(nodes.begin(), &leader);
+  Duration end{0};
+  for (const DiskStall& stall : stalls) {
+    cluster.scheduler.after(stall.begins,
+                            [node = nodes.at(stall.node), stall] { node->stall_disk(stall.lasts); });
+    end = std::max(end, stall.begins + stall.lasts);
+  }
+  const std::uint64_t term = leader.status().term;
+  const Time since = cluster.scheduler.now();
+  const bool has_resigned = cluster.run_until(
+      [&] { return !leader.status().is_leader || leader.status().term != term; }, end + kSettles);
+  base::ensure(!cluster.history.violation(), "stalled disks break no promise");
+  return has_resigned ? std::optional(cluster.scheduler.now() - since) : std::nullopt;
 }
 
 bool leader_survives_starved_follower(const FailoverOptions& options, Duration starved) {

@@ -2,6 +2,7 @@
 // Owned by: nobody. Any thread; a run is of one thread.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <optional>
 #include <vector>
@@ -45,6 +46,20 @@ struct IllFavourite {
   bool does_choice_stay = false;
 };
 [[nodiscard]] std::optional<IllFavourite> favour_the_ill(std::uint64_t seed, std::size_t times);
+// One stall of one node's disk. Node 0 is the leader at the start, and the others are its followers.
+struct DiskStall {
+  std::size_t node = 0;
+  Duration begins{0};
+  Duration lasts{0};
+};
+enum class Traffic : std::uint8_t {
+  steady,
+  single_write,  // the cluster is idle, except for one write at time 0
+};
+// Returns how long the leader kept its term, or nothing if it kept the term beyond the end of all stalls.
+[[nodiscard]] std::optional<Duration> time_until_leader_resigns(const FailoverOptions& options,
+                                                                Traffic traffic,
+                                                                const std::vector<DiskStall>& stalls);
 // A follower gets no time for so long. True: the leader still leads, in the same term.
 [[nodiscard]] bool leader_survives_starved_follower(const FailoverOptions& options, Duration starved);
 
