@@ -8,16 +8,16 @@
 
 namespace parley::gateway {
 
-void StrangerLog::tell(PeerContext& context, const std::string& trouble) {
+void StrangerLog::tell(PeerContext& context, const PeerLogLine& line) {
   constexpr int kMostInAMinute = 100;
   const auto now = std::chrono::steady_clock::now();
   if (now - minute_began_ >= std::chrono::minutes(1)) {
     minute_began_ = now;
     told_in_minute_ = 0;
   }
-  if (told_in_minute_ < kMostInAMinute && !context.told.contains(trouble)) {
+  if (told_in_minute_ < kMostInAMinute && !context.told.contains(line.text)) {
     ++told_in_minute_;
-    context.tell_once(trouble);
+    context.log_once(line);
   }
 }
 
@@ -64,7 +64,7 @@ void AcceptedPeer::on_end(const WireEnd& /*end*/) {
 std::optional<std::string> AcceptedPeer::take_frame(std::string_view frame) {
   auto messages = node::decode_frame(frame);
   if (!messages) {
-    log_.tell(context_, "a frame on the peer port cannot be read: " + messages.error());
+    log_.tell(context_, {.text = "a frame on the peer port cannot be read: " + messages.error()});
     return "the frame cannot be read: " + messages.error();
   }
   std::vector<node::PeerMessage> said;
@@ -94,8 +94,7 @@ std::optional<std::string> AcceptedPeer::take_hello(const node::Hello& hello) {
     return "the certificate is not that of node " + std::to_string(hello.self.id.value());
   }
   if (const auto taken = context_.handler->on_hello(hello); !taken) {
-    log_.tell(context_, "node " + std::to_string(hello.self.id.value()) + " at " + hello.peer_address +
-                            " is refused: " + taken.error());
+    log_.tell(context_, context_.describe_rejection(hello, hello.peer_address, taken.error()));
     return taken.error();
   }
   if (!from_) {

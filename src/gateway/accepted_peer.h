@@ -19,7 +19,7 @@ namespace parley::gateway {
 // nothing is told.
 class StrangerLog {
  public:
-  void tell(PeerContext& context, const std::string& trouble);
+  void tell(PeerContext& context, const PeerLogLine& line);
 
  private:
   std::chrono::steady_clock::time_point minute_began_;

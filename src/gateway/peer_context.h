@@ -3,6 +3,7 @@
 #pragma once
 
 #include <chrono>
+#include <cstdint>
 #include <memory>
 #include <set>
 #include <span>
@@ -16,6 +17,12 @@
 #include "node/transport.h"
 
 namespace parley::gateway {
+
+struct PeerLogLine {
+  enum class Level : std::uint8_t { info, warning };
+  std::string text;
+  Level level = Level::warning;
+};
 
 struct PeerContext {
   PeerTransportOptions options;
@@ -32,7 +39,11 @@ struct PeerContext {
   }
   [[nodiscard]] std::string encoded_hello() const;
   // Logs a trouble the first time it is met.
-  void tell_once(const std::string& trouble);
+  void tell_once(const std::string& trouble) { log_once({.text = trouble}); }
+  void log_once(const PeerLogLine& line);
+  // The log line for a Hello that this node has rejected.
+  [[nodiscard]] PeerLogLine describe_rejection(const node::Hello& peer, const std::string& address,
+                                               const std::string& reason) const;
 };
 
 }  // namespace parley::gateway

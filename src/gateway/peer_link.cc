@@ -192,8 +192,7 @@ bool PeerLink::on_answer(const node::Hello& hello) {
     go_down(node::LinkLoss::closed);
   }
   if (const auto taken = context_.handler->on_hello(hello); !taken) {
-    context_.tell_once(
-        fmt::format("node {} at {} is refused: {}", peer.value(), dial_->address(), taken.error()));
+    context_.log_once(context_.describe_rejection(hello, dial_->address(), taken.error()));
     return false;
   }
   found_ = peer;
@@ -226,8 +225,14 @@ void PeerLink::on_dial_ended(bool was_answered, bool was_silent, const std::stri
   if (!refusal.empty()) {
     if (id_.is_none()) {
       // Of a node that is listed it is seen in the status; of this one nothing else would be.
-      context_.tell_once(fmt::format("{} does not take this node in: {}",
-                                     addresses_[address_ % addresses_.size()], refusal));
+      const std::string& address = addresses_[address_ % addresses_.size()];
+      if (context_.hello.has_state()) {
+        context_.tell_once(fmt::format("{} does not take this node in: {}", address, refusal));
+      } else {
+        // The first attempt of every join is rejected. The node's status warns if the wait goes on.
+        context_.log_once({.text = fmt::format("waiting to join the cluster at {}: {}", address, refusal),
+                           .level = PeerLogLine::Level::info});
+      }
     }
     context_.handler->on_refused(id_, refusal);
   }

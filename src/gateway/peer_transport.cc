@@ -25,10 +25,20 @@ std::string as_one_line(std::string text) {
 
 }  // namespace
 
-void PeerContext::tell_once(const std::string& trouble) {
+// Every join begins with a rejected Hello, which the member forwards to the leader. If the join then fails,
+// the joining node logs the warning.
+PeerLogLine PeerContext::describe_rejection(const node::Hello& peer, const std::string& address,
+                                            const std::string& reason) const {
+  const bool is_join = hello.has_state() && !peer.has_state() && peer.self.id != hello.self.id;
+  return {.text = fmt::format("node {} at {} {}: {}", peer.self.id.value(), address,
+                              is_join ? "asked to join" : "is refused", reason),
+          .level = is_join ? PeerLogLine::Level::info : PeerLogLine::Level::warning};
+}
+
+void PeerContext::log_once(const PeerLogLine& line) {
   constexpr std::size_t kMaxTold = 1'000;
   constexpr std::size_t kMaxBytes = 2'000;
-  std::string what = trouble.substr(0, kMaxBytes);
+  std::string what = line.text.substr(0, kMaxBytes);
   if (told.contains(what)) {
     return;
   }
@@ -36,7 +46,8 @@ void PeerContext::tell_once(const std::string& trouble) {
     told.clear();  // rather told twice than never
   }
   told.insert(what);
-  spdlog::warn("{}", as_one_line(std::move(what)));
+  spdlog::log(line.level == PeerLogLine::Level::info ? spdlog::level::info : spdlog::level::warn, "{}",
+              as_one_line(std::move(what)));
 }
 
 std::string PeerContext::encoded_hello() const {

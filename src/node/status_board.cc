@@ -7,6 +7,12 @@
 #include <utility>
 
 namespace parley::node {
+namespace {
+
+// Longer than it takes to replace a wiped member, which must first be silent for five seconds.
+constexpr std::chrono::seconds kExpectedWaitForCluster{15};
+
+}  // namespace
 
 StatusBoard::StatusBoard(base::NodeId self)
     : name_(fmt::format("node {}", self.value())), at_(std::chrono::steady_clock::now()) {}
@@ -23,20 +29,29 @@ void StatusBoard::founded(const raft::Founding& founding) {
 void StatusBoard::publish(NodeStatus status, std::int64_t wall_unix_ms, SteadyTime at) {
   is_writable_.store(status.writable, std::memory_order_relaxed);
   const std::scoped_lock lock(mutex_);
+  log_trouble(status, at);
   tell_changes(status);
   status_ = std::move(status);
   wall_unix_ms_ = wall_unix_ms;
   at_ = at;
 }
 
-void StatusBoard::tell_changes(const NodeStatus& next) {
-  if (next.trouble != status_.trouble) {
-    if (next.trouble.empty()) {
-      spdlog::info("{}: all is well", name_);
-    } else {
-      spdlog::warn("{}: {}", name_, next.trouble);
-    }
+// Waiting for a cluster is a normal part of a first start. It becomes a warning only if it lasts and no
+// leader is sending this node its data.
+void StatusBoard::log_trouble(const NodeStatus& next, SteadyTime now) {
+  const bool has_changed = next.trouble != status_.trouble;
+  const bool is_expected =
+      next.cluster_id.is_none() && (now - started_at_ < kExpectedWaitForCluster || !next.leader.is_none());
+  const bool should_warn = !next.trouble.empty() && !is_expected;
+  if (should_warn && (has_changed || !has_warned_)) {
+    spdlog::warn("{}: {}", name_, next.trouble);
+  } else if (has_changed) {
+    spdlog::info("{}: {}", name_, next.trouble.empty() ? "all is well" : next.trouble);
   }
+  has_warned_ = should_warn;
+}
+
+void StatusBoard::tell_changes(const NodeStatus& next) {
   if (next.alarm != status_.alarm && !next.alarm.empty()) {
     spdlog::error("{}: {}", name_, next.alarm);
   }

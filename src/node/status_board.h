@@ -32,6 +32,7 @@ class StatusBoard {
 
  private:
   void tell_changes(const NodeStatus& next);
+  void log_trouble(const NodeStatus& next, SteadyTime now);
 
   const std::string name_;  // for the program's log
   std::atomic<bool> is_founded_{false};
@@ -40,6 +41,8 @@ class StatusBoard {
   NodeStatus status_;
   std::int64_t wall_unix_ms_ = 0;
   SteadyTime at_;
+  const SteadyTime started_at_ = at_;
+  bool has_warned_ = false;  // about the current trouble
   std::optional<chat::TokenKey> token_key_;
 };
 
