@@ -132,6 +132,19 @@ Finding of_versions(const std::vector<NodeSeen>& nodes) {
           differ ? "upgrade the older ones, one at a time" : ""};
 }
 
+// A node that cannot write may be the one that is cut off, so it cannot tell whether another node is gone.
+std::string cure_for_closed_ports(const NodeSeen& node, bool is_writable) {
+  if (node.report || node.is_heard) {
+    return "it runs: look at its addresses, at DNS and at the firewall";
+  }
+  if (!is_writable) {
+    return "start it if it is stopped; if it has moved, put the current address of any member in this node's "
+           "join setting";
+  }
+  return fmt::format(
+      "start it; if its machine is gone: parley cluster replace {}, and a new one with that --id", node.id);
+}
+
 struct Examination {
   const char* subject;
   Complaint (*of)(const NodeReport&);
@@ -159,10 +172,7 @@ std::vector<Finding> diagnose(const std::vector<NodeSeen>& nodes, bool is_writab
       findings.push_back(
           {"ports", Health::wrong,
            fmt::format("node {} does not answer at {}", node.id, fmt::join(node.closed_ports, ", ")),
-           node.report || node.is_heard ? "it runs: look at its addresses, at DNS and at the firewall"
-                                        : fmt::format("start it; if its machine is gone: parley cluster "
-                                                      "replace {}, and a new one with that --id",
-                                                      node.id)});
+           cure_for_closed_ports(node, is_writable)});
     }
   }
   or_well("ports", "all answer from here");

@@ -2,6 +2,8 @@
 
 #include <gtest/gtest.h>
 
+#include <algorithm>
+
 namespace parley::cli {
 namespace {
 
@@ -17,6 +19,18 @@ std::string ailments(const NodeReport& third) {
     }
   }
   return all;
+}
+
+TEST(Diagnosis, OnlyANodeThatReachesAMajorityProposesToReplaceAnother) {
+  const auto proposes_replace = [](bool is_writable) {
+    const std::vector<NodeSeen> nodes = {{.id = 1, .report = NodeReport()},
+                                         {.id = 2, .report = NodeReport{.is_writable = is_writable}},
+                                         {.id = 3, .closed_ports = {"--peer 192.0.2.3:7701"}}};
+    return std::ranges::any_of(diagnose(nodes, is_writable),
+                               [](const Finding& finding) { return finding.cure.contains("replace"); });
+  };
+  EXPECT_TRUE(proposes_replace(true));
+  EXPECT_FALSE(proposes_replace(false));
 }
 
 TEST(Diagnosis, NamesEachAilmentWithItsNode) {
