@@ -4,6 +4,8 @@
 #include <set>
 #include <utility>
 
+#include "raft/membership.h"
+
 namespace parley::node {
 namespace {
 
@@ -26,9 +28,36 @@ void AddressBook::heard(const Hello& hello) {
   }
 }
 
+void AddressBook::relayed(const std::vector<ListedNode>& nodes, const raft::Configuration& members) {
+  for (const ListedNode& node : nodes) {
+    relayed_[node.id] = node.peer_address;
+  }
+  const std::vector<raft::Member> all = raft::all_members(members);
+  std::erase_if(relayed_, [&](const auto& known) {
+    return std::ranges::find(all, known.first, &raft::Member::id) == all.end();
+  });
+}
+
+std::vector<ListedNode> AddressBook::to_relay(const std::map<base::NodeId, raft::Member>& connected,
+                                              const raft::Configuration& members) const {
+  std::vector<ListedNode> nodes;
+  for (const Heard& node : heard_) {
+    const auto link = connected.find(node.id);
+    if (link != connected.end() && raft::is_member(members, link->second)) {
+      nodes.push_back({node.id, node.address});
+    }
+  }
+  return nodes;
+}
+
 void AddressBook::logged(std::vector<chat::NodeAddresses> nodes) {
   for (chat::NodeAddresses& node : nodes) {
     const base::NodeId id = node.node;
+    // A new announcement is more recent than an address that was relayed before it.
+    if (const auto* before = find_logged(id);
+        before != nullptr && before->peer_address != node.peer_address) {
+      relayed_.erase(id);
+    }
     logged_[id] = std::move(node);
   }
 }
@@ -42,6 +71,9 @@ std::vector<std::string> AddressBook::addresses(base::NodeId id) const {
   };
   if (const auto heard = std::ranges::find(heard_, id, &Heard::id); heard != heard_.end()) {
     add(heard->address);
+  }
+  if (const auto reported = relayed_.find(id); reported != relayed_.end()) {
+    add(reported->second);
   }
   if (const auto listed = std::ranges::find(listed_, id, &ListedNode::id); listed != listed_.end()) {
     add(listed->peer_address);
@@ -91,8 +123,9 @@ std::vector<PeerAddresses> AddressBook::peers(const raft::Configuration& members
       result.push_back({id, std::move(all)});
     }
   }
-  // With the log and without its state, where the others are, one is where it was when it had neither.
-  if (!has_state || logged_.empty()) {
+  // Also dial the `--join` addresses while this node has no state, knows no announced peer addresses, or has
+  // no leader. In the last case every other address that it knows may be out of date.
+  if (!has_state || logged_.empty() || !leader) {
     for (const std::string& address : join_) {
       result.push_back({.id = {}, .addresses = {address}});
     }

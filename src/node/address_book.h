@@ -1,7 +1,8 @@
-// AddressBook: where each peer can be reached: as its own Hello says, as the log says (AnnounceNode), as the
-// `--cluster` list says. All are tried; who answers proves who it is (a cluster whose addresses all changed
-// meets again). A node without state also asks at the `--join` addresses, whoever is there, and then those of
-// the cluster that it has heard from. Passive. Owned by: the core loop. Core thread alone.
+// AddressBook: where each peer can be reached. The sources are the peer's own Hello, other members that are
+// connected to the peer, the `--cluster` list, and the log (AnnounceNode). All addresses are tried, and the
+// node that answers proves its identity, so a cluster whose addresses have all changed can meet again. A node
+// without state or without a leader also dials the `--join` addresses. The core loop owns the address book
+// and uses it on the core thread only.
 #pragma once
 
 #include <map>
@@ -22,12 +23,17 @@ class AddressBook {
       : self_(self), listed_(std::move(listed)), join_(std::move(join)) {}
 
   void heard(const Hello& hello);
+  // Addresses that another member has reported. Those of nodes outside `members` are ignored.
+  void relayed(const std::vector<ListedNode>& nodes, const raft::Configuration& members);
   void logged(std::vector<chat::NodeAddresses> nodes);
   // Without state: those of the list, whoever has state, and who is to be joined. With state: the members and
   // who leads, which may be a newer one; without a leader, whoever has state.
   [[nodiscard]] std::vector<PeerAddresses> peers(const raft::Configuration& members,
                                                  const std::optional<raft::Member>& leader,
                                                  bool has_state) const;
+  // The addresses that the `connected` members gave in their own Hellos, for other members' relayed().
+  [[nodiscard]] std::vector<ListedNode> to_relay(const std::map<base::NodeId, raft::Member>& connected,
+                                                 const raft::Configuration& members) const;
   // Nothing: not announced.
   [[nodiscard]] const chat::NodeAddresses* find_logged(base::NodeId id) const;
   [[nodiscard]] std::string peer_address(
@@ -47,6 +53,7 @@ class AddressBook {
   const std::vector<ListedNode> listed_;
   const std::vector<std::string> join_;
   std::vector<Heard> heard_;  // the newest last; bounded: without state, any id can say Hello
+  std::map<base::NodeId, std::string> relayed_;
   std::map<base::NodeId, chat::NodeAddresses> logged_;
 };
 

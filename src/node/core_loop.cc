@@ -20,6 +20,7 @@ constexpr std::chrono::milliseconds kAnnounceCheckYoung{250};  // while not all 
 // that cannot move on. Announced twice is announced once.
 constexpr std::chrono::seconds kAnnounceDeadline{2};
 constexpr std::chrono::milliseconds kPleaEvery{500};
+constexpr std::chrono::milliseconds kRelayAddressesEvery{500};
 constexpr const char* kBeginsAnew = "This node has lost a part of its log, and begins anew; try another one.";
 // What a new leader may have to apply before it answers: a few milliseconds' work.
 constexpr std::size_t kMostAppliedLater = 256;
@@ -52,7 +53,7 @@ CoreLoop::CoreLoop(raft::Core core, std::optional<raft::Founding> founding, chat
                return ports_.serve_call(origin, forward);
              },
              options_.calls, options_.first_forward_id, now),
-      founder_(self_, options_.listed, founding),
+      founder_(self_, options_.listed, founding, options_.former_members),
       addresses_(self_.id, options_.listed, options_.join),
       state_(log_, ports_, progress_, options_.retention, options_.state_file, options_.first_forward_id),
       member_keeper_(
@@ -168,7 +169,10 @@ void CoreLoop::on(PeerSaid& said) {
   for (PeerMessage& message : said.messages) {
     on_message(said.from, message);
   }
-  log_.heard(said.from);
+  // A leader that has stepped down relays addresses like any follower. That must not delay the election.
+  if (said.messages.size() != 1 || !std::holds_alternative<PeersStored>(said.messages.front())) {
+    log_.heard(said.from);
+  }
 }
 
 void CoreLoop::on_message(const raft::Member& from, PeerMessage& message) {
@@ -194,6 +198,7 @@ void CoreLoop::on_message(const raft::Member& from, PeerMessage& message) {
     heard_newcomer(join->of, HeardFrom::another);
   } else if (const auto* news = std::get_if<PeersStored>(&message)) {
     memory_.hear(*news);
+    addresses_.relayed(news->addresses, members_);
   } else if (const auto* report = std::get_if<StateReport>(&message)) {
     comparison_.on_report(from, *report, now_);
   } else if (const auto* removal = std::get_if<Removal>(&message)) {
@@ -485,6 +490,7 @@ void CoreLoop::tick() {
   }
   look_for_removal();
   redial();
+  relay_addresses();
   mind_room();
   const auto leader = log_.core().leader();
   state_.tick(founder_.has_state() ? founding_ : std::nullopt, may_compact(),
@@ -540,7 +546,9 @@ bool CoreLoop::may_compact() const {
 
 void CoreLoop::redial() {
   const auto leader = log_.core().leader();
-  admission_.may_be_behind(!leader || !raft::is_member(members_, *leader));
+  // A joining node has not reached the entry that added it, so it may not know other members either.
+  admission_.may_be_behind(!leader || !raft::is_member(members_, *leader) ||
+                           !raft::is_member(members_, self_));
   auto peers = addresses_.peers(members_, leader, founder_.has_state());
   std::set<base::NodeId> guests;
   for (const auto& [id, address] : member_keeper_.guests()) {
@@ -556,6 +564,20 @@ void CoreLoop::redial() {
   if (peers != peers_) {
     peers_ = peers;
     ports_.set_peers(std::move(peers));
+  }
+}
+
+// The leader takes no part: a node that reaches the leader learns all addresses from the log.
+void CoreLoop::relay_addresses() {
+  if (now_ < next_relay_ || status_.is_leader || !founder_.has_state()) {
+    return;
+  }
+  next_relay_ = now_ + kRelayAddressesEvery;
+  const PeersStored news{.places = {}, .addresses = addresses_.to_relay(links_, members_)};
+  for (const auto& [id, member] : links_) {
+    if (member != status_.leader && member_keeper_.speaks_newest_protocol(id)) {
+      [[maybe_unused]] const bool sent = ports_.send(id, news);  // the next round replaces a lost message
+    }
   }
 }
 

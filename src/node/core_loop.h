@@ -91,9 +91,10 @@ class CorePorts : public StatePorts {
 
 struct CoreLoopOptions {
   std::vector<ListedNode> listed;
-  std::vector<std::string> join;  // addresses of whoever may take this node in
-  bool only_joins = false;        // it founds no cluster, whatever the list says
-  chat::AnnounceNode addresses;   // of this node, to be announced in the log
+  std::vector<std::string> join;               // addresses of whoever may take this node in
+  bool only_joins = false;                     // it founds no cluster, whatever the list says
+  std::vector<base::NodeId> former_members{};  // see BootstrapGuard::must_be_empty
+  chat::AnnounceNode addresses;                // of this node, to be announced in the log
   std::chrono::milliseconds tick{20};
   WriteLimits writes;
   ReadLimits reads;
@@ -156,6 +157,7 @@ class CoreLoop final : private RaftWorld {
   [[nodiscard]] bool asks_to_join(const Hello& hello) const;
   void heard_newcomer(const Hello& hello, HeardFrom whom);
   void redial();
+  void relay_addresses();
   void mind_room();
   void tell_writes_of_room();
   void look_for_removal();
@@ -233,6 +235,7 @@ class CoreLoop final : private RaftWorld {
   HousePace pace_;
   SteadyTime announced_until_;  // an announcement is under way
   SteadyTime next_plea_;
+  SteadyTime next_relay_;
   SteadyTime next_tick_;
   SteadyTime next_announce_;
   SteadyTime next_publish_;

@@ -21,8 +21,12 @@ bool names(const raft::Configuration& configuration, const raft::Member& member)
 
 }  // namespace
 
-Founder::Founder(raft::Member self, std::vector<ListedNode> listed, std::optional<raft::Founding> stored)
-    : self_(self), listed_(std::move(listed)), stored_(std::move(stored)) {}
+Founder::Founder(raft::Member self, std::vector<ListedNode> listed, std::optional<raft::Founding> stored,
+                 std::vector<base::NodeId> former_members)
+    : self_(self),
+      listed_(std::move(listed)),
+      stored_(std::move(stored)),
+      former_members_(std::move(former_members)) {}
 
 bool Founder::is_listed(base::NodeId id) const {
   return std::ranges::find(listed_, id, &ListedNode::id) != listed_.end();
@@ -70,6 +74,11 @@ std::vector<base::NodeId> Founder::not_ready() const {
     const auto found = heard_.find(node.id);
     if (found == heard_.end() || found->second.founders != listed_) {
       missing.push_back(node.id);
+    }
+  }
+  for (const base::NodeId id : former_members_) {
+    if (!is_listed(id) && !heard_.contains(id)) {
+      missing.push_back(id);
     }
   }
   return missing;
@@ -123,7 +132,7 @@ std::string Founder::refusal() const {
 
 std::string Founder::trouble() const {
   const bool founds_alone =
-      listed_.size() == 1 && is_listed(self_.id) && have_state_.empty();  // in the next moment
+      listed_.size() == 1 && is_listed(self_.id) && have_state_.empty() && not_ready().empty();
   if (stored_ || founds_alone) {
     return "";
   }

@@ -32,7 +32,9 @@ class Founder {
  public:
   // `listed`: the `--cluster` list, sorted by id; empty: this node founds nothing and waits. A list of this
   // node alone is a cluster of one. `stored`: entry 1, if this node's log has it.
-  Founder(raft::Member self, std::vector<ListedNode> listed, std::optional<raft::Founding> stored);
+  // `former_members`: nodes that must also report an empty log first (BootstrapGuard::must_be_empty).
+  Founder(raft::Member self, std::vector<ListedNode> listed, std::optional<raft::Founding> stored,
+          std::vector<base::NodeId> former_members = {});
 
   void heard(const Hello& hello);
   // The link is down: what this peer said need not be so any more.
@@ -69,6 +71,7 @@ class Founder {
   raft::Member self_;
   std::vector<ListedNode> listed_;
   std::optional<raft::Founding> stored_;
+  std::vector<base::NodeId> former_members_;
   bool decided_ = false;
   std::set<base::NodeId> have_state_;             // peers of rule 2, ever
   std::map<base::NodeId, Hello> heard_;           // without state, link up

@@ -57,7 +57,7 @@ void put(const raft::CompactionPoint& point, wire::SnapshotOffer& out) {
 
 // What an address of a peer may be: it is kept and logged as it came, from whoever dials.
 constexpr std::size_t kMaxAddressBytes = 300;
-constexpr int kMaxFounders = 16;
+constexpr int kMaxListedNodes = 16;
 
 std::string take_address(std::string& in) {
   require(in.size() <= kMaxAddressBytes, "an address that is longer than any");
@@ -66,17 +66,30 @@ std::string take_address(std::string& in) {
   return std::move(in);
 }
 
+using ListedNodesOnWire = google::protobuf::RepeatedPtrField<wire::ListedNode>;
+void put(const std::vector<ListedNode>& nodes, ListedNodesOnWire& out) {
+  for (const ListedNode& listed : nodes) {
+    wire::ListedNode& item = *out.Add();
+    item.set_id(listed.id.value());
+    item.set_peer_address(listed.peer_address);
+  }
+}
+std::vector<ListedNode> get(ListedNodesOnWire& in) {
+  require(in.size() <= kMaxListedNodes, "a list of more nodes than a cluster can have");
+  std::vector<ListedNode> nodes;
+  for (wire::ListedNode& item : in) {
+    nodes.push_back({base::NodeId(item.id()), take_address(*item.mutable_peer_address())});
+  }
+  return nodes;
+}
+
 void put(const Hello& hello, wire::PeerHello& out) {
   if (hello.has_state()) {
     out.set_cluster_id(hello.cluster_id.bytes.data(), hello.cluster_id.bytes.size());
   }
   put(hello.self, *out.mutable_self());
   out.set_peer_address(hello.peer_address);
-  for (const ListedNode& listed : hello.founders) {
-    wire::ListedNode& item = *out.add_founders();
-    item.set_id(listed.id.value());
-    item.set_peer_address(listed.peer_address);
-  }
+  put(hello.founders, *out.mutable_founders());
   out.set_process(hello.process);
   out.set_newest_command(hello.newest_command);
   out.set_peer_protocol(hello.peer_protocol);
@@ -91,10 +104,7 @@ Hello get(wire::PeerHello& in) {
   hello.self = get(in.self());
   require(!hello.self.id.is_none() && !hello.self.incarnation.is_none(), "a hello without id or incarnation");
   hello.peer_address = take_address(*in.mutable_peer_address());
-  require(in.founders_size() <= kMaxFounders, "a hello with more founders than a cluster can have");
-  for (wire::ListedNode& item : *in.mutable_founders()) {
-    hello.founders.push_back({base::NodeId(item.id()), take_address(*item.mutable_peer_address())});
-  }
+  hello.founders = get(*in.mutable_founders());
   hello.process = in.process();
   hello.newest_command = in.newest_command();
   hello.peer_protocol = in.peer_protocol();
@@ -562,39 +572,41 @@ blobs::Message get(wire::BlobMessage& in) {
 }
 
 void put(const PeerMessage& message, wire::PeerMessage& out) {
-  std::visit(
-      Overloaded{[&](const Hello& m) { put(m, *out.mutable_hello()); },
-                 [&](const RaftMessage& m) { put(m, *out.mutable_raft()); },
-                 [&](const FoundingOffer& m) {
-                   out.mutable_founding_offer()->set_founding(raft::encode(m.founding));
-                 },
-                 [&](const ForwardWrite& m) {
-                   wire::ForwardWrite& w = *out.mutable_forward_write();
-                   w.set_forward_id(m.forward_id);
-                   w.set_deadline_ms(m.deadline_ms);
-                   w.set_command(m.command.view().data(), m.command.size_bytes());
-                 },
-                 [&](const ForwardReply& m) { put(m, *out.mutable_forward_reply()); },
-                 [&](const ForwardCall& m) { put(m, *out.mutable_forward_call()); },
-                 [&](const CallReply& m) { put(m, *out.mutable_call_reply()); },
-                 [&](const SnapshotRequest& m) { put(m, *out.mutable_snapshot_request()); },
-                 [&](const SnapshotPiece& m) { put(m, *out.mutable_snapshot_piece()); },
-                 [&](const JoinRequest& m) { put(m.of, *out.mutable_join_request()); },
-                 [&](const Removal& m) {
-                   wire::Removal& w = *out.mutable_removal();
-                   w.set_word(static_cast<std::uint32_t>(m.word));
-                   w.set_last(m.last.value());
-                   w.set_term(m.term.value());
-                 },
-                 [&](const PeersStored& m) { put(m.places, *out.mutable_peers_stored()->mutable_places()); },
-                 [&](const StateReport& m) { put(m, *out.mutable_state_report()); },
-                 [&](const blobs::Message& m) { put(m, *out.mutable_blob()); },
-                 [&](const Presence& m) {
-                   wire::Presence& w = *out.mutable_presence();
-                   std::ranges::for_each(m.accounts,
-                                         [&w](chat::AccountId id) { w.add_accounts(id.value()); });
-                 }},
-      message);
+  std::visit(Overloaded{[&](const Hello& m) { put(m, *out.mutable_hello()); },
+                        [&](const RaftMessage& m) { put(m, *out.mutable_raft()); },
+                        [&](const FoundingOffer& m) {
+                          out.mutable_founding_offer()->set_founding(raft::encode(m.founding));
+                        },
+                        [&](const ForwardWrite& m) {
+                          wire::ForwardWrite& w = *out.mutable_forward_write();
+                          w.set_forward_id(m.forward_id);
+                          w.set_deadline_ms(m.deadline_ms);
+                          w.set_command(m.command.view().data(), m.command.size_bytes());
+                        },
+                        [&](const ForwardReply& m) { put(m, *out.mutable_forward_reply()); },
+                        [&](const ForwardCall& m) { put(m, *out.mutable_forward_call()); },
+                        [&](const CallReply& m) { put(m, *out.mutable_call_reply()); },
+                        [&](const SnapshotRequest& m) { put(m, *out.mutable_snapshot_request()); },
+                        [&](const SnapshotPiece& m) { put(m, *out.mutable_snapshot_piece()); },
+                        [&](const JoinRequest& m) { put(m.of, *out.mutable_join_request()); },
+                        [&](const Removal& m) {
+                          wire::Removal& w = *out.mutable_removal();
+                          w.set_word(static_cast<std::uint32_t>(m.word));
+                          w.set_last(m.last.value());
+                          w.set_term(m.term.value());
+                        },
+                        [&](const PeersStored& m) {
+                          put(m.places, *out.mutable_peers_stored()->mutable_places());
+                          put(m.addresses, *out.mutable_peers_stored()->mutable_addresses());
+                        },
+                        [&](const StateReport& m) { put(m, *out.mutable_state_report()); },
+                        [&](const blobs::Message& m) { put(m, *out.mutable_blob()); },
+                        [&](const Presence& m) {
+                          wire::Presence& w = *out.mutable_presence();
+                          std::ranges::for_each(m.accounts,
+                                                [&w](chat::AccountId id) { w.add_accounts(id.value()); });
+                        }},
+             message);
 }
 
 PeerMessage get(wire::PeerMessage& in) {
@@ -635,7 +647,8 @@ PeerMessage get(wire::PeerMessage& in) {
       return Removal{static_cast<Removal::Word>(w.word()), index_of(w.last()), term_of(w.term())};
     }
     case wire::PeerMessage::kPeersStored:
-      return PeersStored{get(in.peers_stored().places())};
+      return PeersStored{get(in.peers_stored().places()),
+                         get(*in.mutable_peers_stored()->mutable_addresses())};
     case wire::PeerMessage::kStateReport:
       return get(in.state_report());
     case wire::PeerMessage::kPresence:

@@ -160,9 +160,11 @@ struct Removal {
   bool operator==(const Removal&) const = default;
 };
 
-// What the sender knows of members (rule 14): to whom it has just connected.
+// What the sender knows about other members. A node sends `places` (rule 14) on each new link. Nodes that do
+// not lead also send each other `addresses` periodically, which doubles as their sign of life.
 struct PeersStored {
   std::vector<raft::StoredPlace> places;
+  std::vector<ListedNode> addresses{};  // of the members that the sender is connected to
   bool operator==(const PeersStored&) const = default;
 };
 

@@ -367,6 +367,7 @@ CoreLoopOptions RunningReplica::loop_options() const {
   return {.listed = options_.founders,
           .join = options_.join,
           .only_joins = folder_.only_joins,
+          .former_members = options_.bootstrap_guard.must_be_empty,
           .addresses = {.node = self_.id,
                         .incarnation = self_.incarnation,
                         .peer_address = options_.peer_address,
@@ -594,6 +595,15 @@ std::expected<std::unique_ptr<Replica>, std::string> Replica::open(ReplicaOption
                             {options.id, options.founders});
   if (!folder) {
     return std::unexpected(folder.error());
+  }
+  if (const BootstrapGuard& guard = options.bootstrap_guard; !folder->founding) {
+    if (!guard.refusal.empty() && !folder->only_joins) {
+      return std::unexpected(guard.refusal);
+    }
+    if (!guard.rejoin.empty()) {
+      options.founders.clear();
+      options.join = guard.rejoin;
+    }
   }
   return std::make_unique<RunningReplica>(std::move(options), files, std::move(*folder), transport);
 }

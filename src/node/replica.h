@@ -42,6 +42,17 @@ struct ReplicaLimits {
   raft::FlowConfig flow{.max_cached_bytes = 8UL * 1024 * 1024};  // who lags more is served from the disk
 };
 
+// Keeps a machine that has belonged to a cluster from bootstrapping another one (docs/protocol.md, rule 1).
+// Has no effect on a node whose log has entries.
+struct BootstrapGuard {
+  // If not empty, the node never bootstraps, and joins the cluster at these peer addresses instead.
+  std::vector<std::string> rejoin{};
+  // The node bootstraps only after each of these nodes has reported an empty log.
+  std::vector<base::NodeId> must_be_empty{};
+  // If not empty, the node does not start, and this is the error message.
+  std::string refusal{};
+};
+
 struct ReplicaOptions {
   base::NodeId id;
   std::string data_folder;           // made with mode 0700 if missing
@@ -56,6 +67,7 @@ struct ReplicaOptions {
   // A node that is listed alone and has no log listens for so long before it founds a cluster: others may
   // have joined it before it lost its disk, and dial it still.
   std::chrono::milliseconds founds_alone_after{0};
+  BootstrapGuard bootstrap_guard;
   std::uint32_t newest_command = chat::kNewestCommand;  // that it says it knows; tests play an older release
   std::chrono::milliseconds tick{20};
   raft::TimingConfig timing;  // in ticks

@@ -44,6 +44,17 @@ raft::Founding founding(const std::vector<raft::Member>& voters) {
   return result;
 }
 
+TEST(Founding, WaitsUntilEveryFormerMemberHasReportedAnEmptyLog) {
+  Founder founder(member(1), {list().front()}, std::nullopt, {base::NodeId(2), base::NodeId(3)});
+  founder.heard(hello(member(2), {}));
+  EXPECT_FALSE(founder.decide(secrets()));
+  EXPECT_THAT(founder.trouble(), HasSubstr("waiting for node 3"));
+  founder.heard(hello(member(3), {}));
+  const auto decided = founder.decide(secrets());
+  ASSERT_TRUE(decided);
+  EXPECT_THAT(decided->configuration.voters, ElementsAre(member(1)));
+}
+
 TEST(Founding, WaitsUntilEveryListedNodeHasSaidThatItHasNoState) {
   Founder founder(member(1), list(), std::nullopt);
   EXPECT_FALSE(founder.decide(secrets()));

@@ -45,6 +45,30 @@ TEST(AddressBook, ANodeThatJoinsAsksWhoeverIsThereAndAnswersWhoHasState) {
   EXPECT_THAT(book.peers(members, member_of(3), true), ElementsAre(at(3, "node3:7701")));
 }
 
+TEST(AddressBook, AMemberWithoutALeaderDialsItsJoinAddressAndLearnsTheOthersThere) {
+  const raft::Configuration members{.voters = {member_of(1), member_of(2), member_of(3)}};
+  AddressBook book(base::NodeId(2), {}, {"node1:7701"});
+  book.logged({{.node = base::NodeId(1), .peer_address = "old1:7701"},
+               {.node = base::NodeId(3), .peer_address = "old3:7701"}});
+  EXPECT_THAT(book.peers(members, {}, true),
+              ElementsAre(at(1, "old1:7701"), at(3, "old3:7701"), at(0, "node1:7701")));
+
+  AddressBook first(base::NodeId(1), {});
+  for (const std::uint32_t id : {2U, 3U, 8U}) {
+    first.heard(hello_of(id, true));
+  }
+  const auto relayed =
+      first.to_relay({{base::NodeId(3), member_of(3)}, {base::NodeId(8), member_of(8)}}, members);
+  EXPECT_THAT(relayed, ElementsAre(ListedNode{base::NodeId(3), "node3:7701"})) << "connected members only";
+  book.relayed(relayed, members);
+  EXPECT_THAT(book.peers(members, {}, true)[1].addresses, ElementsAre("node3:7701", "old3:7701"));
+
+  book.relayed({{base::NodeId(8), "node8:7701"}}, members);
+  EXPECT_EQ(book.peer_address(base::NodeId(8)), "");
+  book.logged({{.node = base::NodeId(3), .peer_address = "newest3:7701"}});
+  EXPECT_EQ(book.peer_address(base::NodeId(3)), "newest3:7701");
+}
+
 // Members may have come while it was away, and one of them may have to lead.
 TEST(AddressBook, WithoutALeaderWhoeverHasStateIsDialled) {
   AddressBook book(base::NodeId(1), {});

@@ -117,6 +117,7 @@ std::vector<PeerMessage> one_of_each() {
       raft_message(raft::TimeoutNow{.by_order = true}),
       raft_message(raft::SnapshotOffer{snapshot_point()}),
       FoundingOffer{founding},
+      PeersStored{.places = {}, .addresses = hello.founders},
       ForwardWrite{.forward_id = 9, .deadline_ms = 1500, .command = base::Payload("command")},
       ForwardReply{.forward_id = 9, .answer = ForwardFailure::lost},
       ForwardReply{.forward_id = 9, .answer = result()},
