@@ -119,10 +119,14 @@ ExitCode make_backup(Session& session, const BackupWords& words) {
     const auto checked = checking.take(piece.data());
     return checked ? base::Result<void>() : std::unexpected(bad_backup(checked.error()));
   };
-  const auto received =
-      admin->back_up({.timeout = session.timeout(), .stop = session.call(progress).stop}, take);
+  auto received = admin->back_up({.timeout = session.timeout(), .stop = session.call(progress).stop}, take);
   progress.end();
   if (!received) {
+    if (target->is_stream() && received.error().reason != "STALE_BACKUP" &&
+        exit_code_of(received.error()) == ExitCode::unavailable) {
+      received.error().message +=
+          "; the stream is incomplete (a node also ends a backup whose reader pauses for 30 seconds)";
+    }
     return session.interrupted_by() != 0 ? ExitCode::unavailable : session.fail(received.error());
   }
   const auto contents = checking.finish();

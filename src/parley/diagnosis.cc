@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <cmath>
+#include <cstring>
 #include <map>
 
 namespace parley::cli {
@@ -23,6 +24,23 @@ Complaint complain(Health health, std::string what, std::string cure) {
   return Finding{{}, health, std::move(what), std::move(cure)};
 }
 
+// Recovery splits a cluster that is still alive, so it is mentioned only if most voters do not answer.
+std::string cure_for_no_writes(const std::vector<NodeSeen>& nodes) {
+  const auto is_running = [](const NodeSeen& node) {
+    return node.report ? !node.report->is_foreign : node.is_heard;
+  };
+  if (std::ranges::any_of(nodes, [&](const NodeSeen& node) {
+        return is_running(node) && node.report && node.report->is_writable;
+      })) {
+    return "other nodes accept writes; check this node's log and its connection to their peer ports";
+  }
+  const auto running_voters =
+      std::ranges::count_if(nodes, [&](const NodeSeen& node) { return node.is_voter && is_running(node); });
+  return 2 * running_voters > std::ranges::count_if(nodes, &NodeSeen::is_voter)
+             ? "a majority is running; see the findings below, and the nodes' logs"
+             : "start the missing nodes; if most are gone for good, see --recover-alone in the manual";
+}
+
 Finding of_majority(const std::vector<NodeSeen>& nodes, bool is_writable) {
   const auto voters = std::ranges::count_if(nodes, &NodeSeen::is_voter);
   const auto living = std::ranges::count_if(nodes, [](const NodeSeen& node) {
@@ -31,8 +49,7 @@ Finding of_majority(const std::vector<NodeSeen>& nodes, bool is_writable) {
   });
   const auto spare = living - (voters / 2 + 1);
   if (!is_writable) {
-    return {"majority", Health::wrong, "the node on this machine takes no writes",
-            "start the missing nodes; if most are gone for good, see --recover-alone in the manual"};
+    return {"majority", Health::wrong, "the node on this machine takes no writes", cure_for_no_writes(nodes)};
   }
   if (spare <= 0) {
     return {"majority", Health::warning,
@@ -91,6 +108,10 @@ Complaint of_clock(const NodeReport& node) {
 Complaint of_certificate(const NodeReport& node) {
   constexpr const char* kRenew = "put a new one into the files of --certificate; no restart is needed";
   const double left_s = node.certificate_left_s.value_or(kRenewWithin_s);
+  if (node.certificate_problem == "invalid_cluster_ca") {
+    return complain(Health::wrong, "has a cluster authority that has expired or is not valid yet",
+                    "correct its clock, or replace the authority as docs/security.md describes");
+  }
   if (node.is_certificate_refused) {
     return complain(Health::wrong,
                     "cannot use what the files of --certificate hold now, and may not start again",
@@ -98,6 +119,14 @@ Complaint of_certificate(const NodeReport& node) {
   }
   if (left_s < 0) {
     return complain(Health::wrong, "shows one that has expired", kRenew);
+  }
+  if (node.certificate_problem == "invalid") {
+    return complain(Health::wrong, "shows a certificate chain that clients reject",
+                    "parleyd check-config on that machine says why");
+  }
+  if (node.certificate_problem == "missing_issuer") {
+    return complain(Health::warning, "shows a certificate without its issuer, which most clients reject",
+                    "give --certificate a file with the full chain, such as certbot's fullchain.pem");
   }
   if (!node.unproven_name.empty()) {
     return complain(Health::warning, "shows one that is not for " + node.unproven_name,
@@ -116,7 +145,10 @@ Complaint of_certificate(const NodeReport& node) {
 }
 
 Finding of_versions(const std::vector<NodeSeen>& nodes) {
-  std::map<std::string, std::vector<std::uint32_t>> by_version;
+  const auto is_older = [](const std::string& one, const std::string& other) {
+    return ::strverscmp(one.c_str(), other.c_str()) < 0;
+  };
+  std::map<std::string, std::vector<std::uint32_t>, decltype(is_older)> by_version;
   for (const NodeSeen& node : nodes) {
     if (node.report) {
       by_version[node.report->version].push_back(node.id);
@@ -129,7 +161,7 @@ Finding of_versions(const std::vector<NodeSeen>& nodes) {
   }
   const bool differ = lines.size() > 1;
   return {"versions", differ ? Health::warning : Health::ok, fmt::to_string(fmt::join(lines, "; ")),
-          differ ? "upgrade the older ones, one at a time" : ""};
+          differ ? "upgrade the other nodes to " + by_version.rbegin()->first + ", one at a time" : ""};
 }
 
 // A node that cannot write may be the one that is cut off, so it cannot tell whether another node is gone.
@@ -190,6 +222,14 @@ std::vector<Finding> diagnose(const std::vector<NodeSeen>& nodes, bool is_writab
   }
   findings.push_back(of_versions(nodes));
   return findings;
+}
+
+Finding diagnose_newcomer(const std::string& trouble) {
+  return {
+      "majority", Health::wrong,
+      "the node on this machine is not a member of a cluster yet" + (trouble.empty() ? "" : ": " + trouble),
+      "check that no running node has the same --id, and that --join or --cluster names the peer ports of "
+      "running nodes; run doctor on a member to check the cluster itself"};
 }
 
 Finding diagnose_admins(bool has_admin) {

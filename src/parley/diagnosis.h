@@ -23,6 +23,7 @@ struct NodeReport {
   std::optional<double> certificate_left_s;  // nothing: it has none
   bool is_certificate_refused = false;       // the one in its files
   std::string unproven_name;                 // of its page, which its certificate lacks
+  std::string certificate_problem;           // the label of parley_certificate_problem
   bool takes_clear = false;                  // from other machines
 };
 
@@ -45,6 +46,8 @@ struct Finding {
 
 // At least one for each subject that could be looked at. `is_writable`: as the node on this machine says.
 [[nodiscard]] std::vector<Finding> diagnose(const std::vector<NodeSeen>& nodes, bool is_writable);
+// For a node that is not a member of any cluster yet. `trouble` is the reason that its status gives.
+[[nodiscard]] Finding diagnose_newcomer(const std::string& trouble);
 // Of a chat that has accounts.
 [[nodiscard]] Finding diagnose_admins(bool has_admin);
 

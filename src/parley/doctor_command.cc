@@ -48,6 +48,7 @@ std::optional<NodeReport> report_of(const base::Address& address, const std::str
                     .free_bytes = metric("parley_disk_free_bytes"),
                     .lacking_chunks = metric("parley_lacking_chunks").value_or(0),
                     .is_certificate_refused = metric("parley_certificate_refused") == 1,
+                    .certificate_problem = base::find_metric_label(metrics, "parley_certificate_problem"),
                     .takes_clear = metric("parley_tls_only") != 1};
   const std::string its_cluster = base::find_metric_label(metrics, "parley_cluster_info");
   report.is_foreign = !its_cluster.empty() && !cluster_id.empty() && its_cluster != cluster_id;
@@ -139,6 +140,10 @@ ExitCode doctor(Session& session, const std::string& data) {
   const auto status = admin->status({.timeout = session.timeout(), .stop = {}});
   if (!status) {
     return session.fail(status.error());
+  }
+  if (status->cluster_id().empty()) {
+    print_finding(diagnose_newcomer(status->trouble()), session.json());
+    return ExitCode::refused;
   }
   const auto deadline = std::chrono::steady_clock::now() + session.timeout() / 2;
   std::vector<std::future<NodeSeen>> looks;

@@ -3,6 +3,7 @@ set(suites backup_suite files_suite monitoring_suite people_suite rooms_suite tl
 if(TARGET parley_installed)
   list(APPEND suites package_suite)
 endif()
+list(APPEND suites certificates_suite safeguards_suite version_suite)
 foreach(suite IN LISTS suites)
   add_custom_target(${suite})
   add_dependencies(${suite} parley parleyd)

@@ -52,6 +52,16 @@ class Safeguards(Ground):
         begin(cluster, 3)
         self.assertEqual(inbox(cluster, token, 3), ["kept"])
 
+    def test_doctor_on_a_newcomer_names_the_taken_id(self) -> None:
+        cluster, _ = self.chat(1)
+        begin(cluster, 2)
+        cluster.flags[3] = ["--id", "2"]
+        cluster.launch(3)
+        logged(cluster, 3, "listening: ")
+        said = self.parley("cluster", "doctor", "--data", "n3", code=1)
+        self.assertNotIn("--recover-alone", said)
+        self.assertIn("the same --id", said)
+
     def test_reset_deletes_only_what_a_running_cluster_has(self) -> None:
         cluster, token = self.chat(3)
         end(cluster, 3)

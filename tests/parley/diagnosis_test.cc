@@ -49,5 +49,31 @@ TEST(Diagnosis, NamesEachAilmentWithItsNode) {
             "majority: voters at work: 2 of 3; the next failure stops the chat");
 }
 
+TEST(Diagnosis, NamesTheNewestVersionDuringAnUpgrade) {
+  const Finding versions =
+      diagnose({{.id = 1, .report = NodeReport{.version = "0.10.20280101000000+gabcdef0"}},
+                {.id = 2, .report = NodeReport{.version = "0.1.0"}},
+                {.id = 3, .report = NodeReport{.version = "0.9.20270101000000+g1234567"}}},
+               true)
+          .back();
+  EXPECT_EQ(versions.health, Health::warning);
+  EXPECT_EQ(versions.cure, "upgrade the other nodes to 0.10.20280101000000+gabcdef0, one at a time");
+}
+
+TEST(Diagnosis, MentionsRecoveryOnlyIfMostVotersAreSilent) {
+  const auto mentions_recovery = [](const std::optional<NodeReport>& second) {
+    return diagnose({{.id = 1, .report = NodeReport{.is_writable = false}},
+                     {.id = 2, .report = second},
+                     {.id = 3}},
+                    false)
+        .front()
+        .cure.contains("--recover-alone");
+  };
+  EXPECT_TRUE(mentions_recovery(std::nullopt));
+  EXPECT_TRUE(mentions_recovery(NodeReport{.is_foreign = true}));
+  EXPECT_FALSE(mentions_recovery(NodeReport{.is_writable = true}));
+  EXPECT_FALSE(mentions_recovery(NodeReport{.is_writable = false}));
+}
+
 }  // namespace
 }  // namespace parley::cli
