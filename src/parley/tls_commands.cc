@@ -5,6 +5,7 @@
 #include <memory>
 
 #include "base/hex.h"
+#include "base/membership_record.h"
 #include "base/text_list.h"
 #include "parley/app.h"
 #include "parley/terminal_text.h"
@@ -79,10 +80,17 @@ ExitCode join_tls(const Session& session, const TlsWords& words) {
     }
     return std::unexpected(base::to_string(words.peer) + ": " + fetched.error().why);
   });
-  // Without it a new node founds a chat of its own.
+  if (!stored) {
+    return fail_tls(session, stored.error(), failure);
+  }
+  // The record makes a node without data join this cluster even if --join is forgotten.
+  const auto recorded = base::write_membership_record(base::membership_record_in(words.folder),
+                                                      {{.id = {}, .peer_address = words.peer}});
+  if (!recorded) {
+    print_aside(recorded.error() + "; without --join, a new node here would start a chat of its own");
+  }
   const std::string also = ", and a new one also with --join " + base::to_string(words.peer);
-  return stored ? tell_authority(session, words.folder, *stored, also)
-                : fail_tls(session, stored.error(), failure);
+  return tell_authority(session, words.folder, *stored, also);
 }
 
 template <class T>

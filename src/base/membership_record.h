@@ -1,0 +1,35 @@
+// MembershipRecord: the cluster that a machine belongs to, as a small text file outside the data folder. The
+// record outlives a wiped or unmounted data disk, and keeps the machine from bootstrapping a second cluster.
+// The functions block the calling thread.
+//
+// Each line is ID=HOST:PORT for a member, or HOST:PORT for a node whose id is unknown. # starts a comment
+// line.
+#pragma once
+
+#include <expected>
+#include <string>
+#include <vector>
+
+#include "base/address.h"
+#include "base/ids.h"
+
+namespace parley::base {
+
+struct RecordedNode {
+  NodeId id;  // none: the node that enrolled this machine, which has not joined yet
+  Address peer_address;
+  bool operator==(const RecordedNode&) const = default;
+};
+using MembershipRecord = std::vector<RecordedNode>;
+
+// The record's path in the folder that `parleyd --tls` names.
+[[nodiscard]] inline std::string membership_record_in(const std::string& tls_folder) {
+  return tls_folder + "/cluster-members";
+}
+
+[[nodiscard]] std::expected<MembershipRecord, std::string> read_membership_record(const std::string& path);
+// Replaces the file atomically.
+[[nodiscard]] std::expected<void, std::string> write_membership_record(const std::string& path,
+                                                                       const MembershipRecord& record);
+
+}  // namespace parley::base
