@@ -25,6 +25,26 @@ bool is_control(Char c) {
   return is_within(c, {{0, 0x1f}, {0x7f, 0x9f}, {0x2028, 0x202e}, {0x2066, 0x2069}});
 }
 
+// Emoji that Unicode classes as letters, punctuation or mathematical symbols.
+bool is_emoji_of_another_category(Char c) {
+  return is_within(c, {{0x203c, 0x203c},
+                       {0x2049, 0x2049},
+                       {0x2139, 0x2139},
+                       {0x2194, 0x2194},
+                       {0x25fb, 0x25fe},
+                       {0x2934, 0x2935},
+                       {0x3030, 0x3030},
+                       {0x303d, 0x303d}});
+}
+
+// utf8proc splits a sequence at an emoji that is newer than its tables. Unicode reserves these blocks for
+// pictographs, so an unassigned code point in them is segmented like a known pictograph.
+Char known_or_stand_in(Char c) {
+  constexpr Char kGrinningFace = 0x1f600;
+  return is_within(c, {{0x1f000, 0x1faff}}) && utf8proc_category(c) == UTF8PROC_CATEGORY_CN ? kGrinningFace
+                                                                                            : c;
+}
+
 // Letters whose stroke is no accent to Unicode.
 Char without_stroke(Char c) {
   constexpr std::u32string_view kWith = U"øłđħı";
@@ -114,9 +134,10 @@ base::Result<std::string> check_emoji(std::string_view text) {
   Char state = 0;
   const auto is_break = [&state](Char a, Char b) { return utf8proc_grapheme_break_stateful(a, b, &state); };
   const bool is_emoji =
-      !chars.empty() && (is_pictograph(chars.front()) || chars.back() == kKeycap ||
-                         (chars.back() == kAsEmoji && is_within(chars.front(), {{0x203c, 0x303d}})));
-  if (!is_emoji || std::ranges::adjacent_find(chars, is_break) != chars.end()) {
+      !chars.empty() &&
+      (is_pictograph(chars.front()) || is_emoji_of_another_category(chars.front()) ||
+       chars.back() == kKeycap || (chars.back() == kAsEmoji && is_within(chars.front(), {{0x203c, 0x303d}})));
+  if (!is_emoji || std::ranges::adjacent_find(chars, is_break, known_or_stand_in) != chars.end()) {
     return invalid_text("emoji", "one emoji, as 👍");
   }
   if (!is_single) {

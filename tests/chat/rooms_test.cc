@@ -41,6 +41,19 @@ TEST(Folding, AReactionIsOneEmoji) {
   }
 }
 
+TEST(Folding, EmojiThatAreNoSymbolsOrNewerThanTheLibraryAreReactions) {
+  // The last three are from Emoji 15.1 and 17.0: shaking the head, wrestling, and ballet dancer.
+  for (const char* good : {"◾", "◽", "🙂\u200d↔\ufe0f", "🧑🏻\u200d\U0001faef\u200d🧑🏿", "🧑\u200d🩰"}) {
+    EXPECT_EQ(check_emoji(good).value_or(""), good);
+  }
+  for (const std::string& plain : Texts{"‼", "⁉", "ℹ", "↔", "◻", "◼", "⤴", "⤵", "〰", "〽", "\U0001faef"}) {
+    EXPECT_EQ(check_emoji(plain).value_or(""), check_emoji(plain + "\ufe0f").value()) << plain;
+  }
+  for (const char* wrong : {"◾◾", "\U0001faef\U0001faef", "👍\u200da", "→", "∑"}) {
+    EXPECT_FALSE(check_emoji(wrong)) << wrong;
+  }
+}
+
 TEST(Mentions, AreNotInAddressesOrCode) {
   EXPECT_EQ(mentions_in("@Ann, a@b.org x.org/@c `@d` ```\n@e\n``` (@f.g) ` 你好@h @"),
             (Texts{"ann", "f.g", "h"}));
