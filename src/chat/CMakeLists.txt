@@ -10,6 +10,7 @@ parley_library(parley_chat
     folding.cc reader_rooms.cc room_tables.cc search_index.cc search_query.cc turn_changes.cc turn_rooms.cc views.cc
     file_table.cc reader_files.cc turn_files.cc
     search_shards.cc search_words.cc unread_counter.cc
+    file_names.cc task_table.cc turn_file_deletion.cc turn_tasks.cc
   DEPENDS parley_base parley_proto Boost::headers SQLiteCpp SQLite::SQLite3 PkgConfig::sodium PkgConfig::utf8proc)
 # Its declarations are left out of the header otherwise; Debian's library has it.
 target_compile_definitions(parley_chat PRIVATE SQLITE_ENABLE_PREUPDATE_HOOK)

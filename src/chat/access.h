@@ -94,6 +94,7 @@ enum class Action : std::uint8_t {
   made_admin = 16,
   disabled = 17,
   set_file_limits = 18,
+  deleted_files = 19,
 };
 
 struct AuditEntry {

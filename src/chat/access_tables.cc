@@ -73,6 +73,12 @@ void AccessTable::set_standing(AccountId account, Standing standing) {
   }
 }
 
+bool AccessTable::has_admin_besides(AccountId account) {
+  return sql_
+      .first<int>("SELECT 1 FROM standing WHERE standing = ? AND account != ?", Standing::admin, account)
+      .has_value();
+}
+
 std::vector<LinkRow> AccessTable::links(std::int64_t now_ms) {
   return sql_.all<LinkRow>("SELECT * FROM link WHERE expires_ms > ? ORDER BY id", now_ms);
 }

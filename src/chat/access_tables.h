@@ -39,6 +39,7 @@ class AccessTable {
 
   [[nodiscard]] Standing standing(AccountId account);
   void set_standing(AccountId account, Standing standing);
+  [[nodiscard]] bool has_admin_besides(AccountId account);
 
   // Those that have not expired.
   [[nodiscard]] std::vector<LinkRow> links(std::int64_t now_ms);

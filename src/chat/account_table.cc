@@ -17,6 +17,7 @@ AccountTable::AccountTable(SQLite::Database& db, std::size_t cache_limit)
       names_from_(db,
                   "SELECT id, name, alive, created_at_unix_ms, password_version FROM account "
                   "WHERE alive = 1 AND name >= ? AND name > ? ORDER BY name LIMIT ?"),
+      next_id_(db, "SELECT id FROM account WHERE id > ? ORDER BY id LIMIT 1"),
       by_id_(cache_limit),
       by_name_(cache_limit) {}
 
@@ -116,6 +117,11 @@ std::vector<AccountRow> AccountTable::names_from(const std::string& from, const 
     rows.push_back(read_account(run));
   }
   return rows;
+}
+
+std::optional<AccountId> AccountTable::next_id(AccountId after) {
+  Run run(next_id_, after);
+  return run.step() ? std::optional(run.id<AccountId>(0)) : std::nullopt;
 }
 
 }  // namespace parley::chat

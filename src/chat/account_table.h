@@ -50,6 +50,8 @@ class AccountTable {
   // Names after `after` (and not before `from`) in order, at most `limit`.
   [[nodiscard]] std::vector<AccountRow> names_from(const std::string& from, const std::string& after,
                                                    std::size_t limit);
+  // Returns the id of the next account after `after`, which may be a deleted account.
+  [[nodiscard]] std::optional<AccountId> next_id(AccountId after);
 
  private:
   Prepared find_;
@@ -62,6 +64,7 @@ class AccountTable {
   Prepared erase_deletion_;
   Prepared next_deletion_;
   Prepared names_from_;
+  Prepared next_id_;
   BoundedCache<AccountId, AccountRow> by_id_;
   BoundedCache<std::string, AccountId> by_name_;
   std::optional<bool> has_deletions_;

@@ -18,7 +18,7 @@ constexpr std::size_t kMaxPasswordHashBytes = 256;
 constexpr std::size_t kMaxAddressBytes = 512;
 constexpr std::size_t kMaxKeyBytes = 4'096;  // one character may fold to 18
 constexpr std::size_t kCharBytes = 4;
-constexpr std::array<std::uint32_t, 3> kNewestCommandByFormat = {13, 27, 32};
+constexpr std::array<std::uint32_t, 4> kNewestCommandByFormat = {13, 27, 32, 34};
 static_assert(kNewestCommandByFormat.back() == kNewestCommand);
 
 // An id is a position, and SQLite's integers are signed.
@@ -65,7 +65,8 @@ class FormCheck {
   void check(RoomId id) { need(is_id_or_none(id), "a room that cannot be"); }
   void check(FileId id) { need(is_id_or_none(id), "a file that cannot be"); }
   void check(StateFormat format) {
-    need(format == StateFormat::files, "a format that this version does not know");
+    need(format >= StateFormat::files && format <= kNewestStateFormat,
+         "a format that this version does not know");
   }
   void check(const FileLabel& file) {
     need(!file.name.empty() && is_text(file.name, base::kMaxFileNameBytes) &&
@@ -152,6 +153,10 @@ class FormCheck {
              std::in_range<std::int64_t>(std::max(c.account_bytes, c.cluster_bytes).value_or(0)),
          "a limit that cannot be");
   }
+  void check(const RaiseFormat& c) { need(c.format >= StateFormat::fourth, "a format before this command"); }
+  void check(const DeleteAccountFiles& c) {
+    need(c.file.is_none() || !c.includes_sent, "both one file and all files");
+  }
 
   const char* flaw_ = nullptr;
 };
@@ -188,6 +193,9 @@ const Origin* origin(const Command& command) { return part_of<Origin>(command); 
 StateFormat format_of(const Command& command) {
   if (const auto* const send = std::get_if<SendMessage>(&command)) {
     return send->format();
+  }
+  if (const auto* const raise = std::get_if<RaiseFormat>(&command)) {
+    return raise->format;
   }
   const auto own = static_cast<StateFormat>(
       1 + std::ranges::count_if(kNewestCommandByFormat,

@@ -296,13 +296,30 @@ struct SetFileLimits {
   bool operator==(const SetFileLimits&) const = default;
 };
 
+// Raises the state to `format` and does nothing else. The leader proposes this command once all members know
+// the format, so that an upgraded chat gets the format's rules without any user's action.
+struct RaiseFormat {
+  StateFormat format = kNewestStateFormat;
+  bool operator==(const RaiseFormat&) const = default;
+};
+// An admin or the operator deletes one file of an account, its unsent files, or all its files.
+struct DeleteAccountFiles {
+  RequestKey request;
+  std::optional<Authority> authority;
+  Origin origin;
+  Whom owner;                  // with an id, this may be a deleted account
+  FileId file;                 // if set, only this file is deleted
+  bool includes_sent = false;  // also deletes the files that messages and pictures use
+  bool operator==(const DeleteAccountFiles&) const = default;
+};
+
 // In the order of their numbers, from 1.
 using Command =
     std::variant<CreateAccount, LogIn, LogOut, ChangePassword, DeleteAccount, SendMessage, MarkRead,
                  DeleteMessages, Sweep, Tick, AnnounceNode, RenewSession, CompareStates, WrongPassword,
                  ResetPassword, EndSessions, SetRegistration, MakeLink, RevokeLink, SetStanding, CreateRoom,
                  UpdateRoom, JoinOrLeave, ChangeMembers, SetSeat, ChangeMessage, SetProfile, CreateFile,
-                 NoteChunk, DeleteFile, SetPicture, SetFileLimits>;
+                 NoteChunk, DeleteFile, SetPicture, SetFileLimits, RaiseFormat, DeleteAccountFiles>;
 
 // The number (parley.internal.v1.Command) of the newest command. A node that meets one that it does not know
 // stops applying: so each says in its Hello what it knows, and a command is proposed only once all members

@@ -83,6 +83,10 @@ auto fields(Is<SetPicture> auto& c) { return std::tie(c.request, c.authority, c.
 auto fields(Is<SetFileLimits> auto& c) {
   return std::tie(c.request, c.authority, c.origin, c.file_bytes, c.account_bytes, c.cluster_bytes);
 }
+auto fields(Is<RaiseFormat> auto& c) { return std::tie(c.format); }
+auto fields(Is<DeleteAccountFiles> auto& c) {
+  return std::tie(c.request, c.authority, c.origin, c.owner, c.file, c.includes_sent);
+}
 
 // The kinds of fields, beside texts and numbers.
 template <class T>

@@ -23,9 +23,9 @@ std::optional<FileRow> FileTable::find(FileId id) {
   return sql_.first<FileRow>("SELECT * FROM file WHERE id = ? AND name != ''", id);
 }
 
-std::vector<File> FileTable::of(AccountId owner, FileId before, std::size_t limit) {
-  return sql_.all<File>("SELECT * FROM file WHERE owner = ? AND id < ? ORDER BY id DESC LIMIT ?", owner,
-                        before, limit);
+std::vector<FileRow> FileTable::of(AccountId owner, FileId before, std::size_t limit) {
+  return sql_.all<FileRow>("SELECT * FROM file WHERE owner = ? AND id < ? ORDER BY id DESC LIMIT ?", owner,
+                           before, limit);
 }
 
 void FileTable::insert(const FileRow& row) {
@@ -142,7 +142,7 @@ FileId FileTable::picture_of(Holder holder) {
 }
 
 std::vector<Holder> FileTable::holders_of(FileId file) {
-  return sql_.all<Holder>("SELECT holder FROM file_use WHERE file = ?", file);
+  return sql_.all<Holder>("SELECT holder FROM file_use WHERE file = ? ORDER BY holder", file);
 }
 
 std::vector<MessageId> FileTable::messages(ConversationId conversation, MessageId before, std::size_t limit) {
@@ -168,6 +168,11 @@ FileSpace FileTable::space(AccountId account) {
         sql_.first<std::uint64_t>("SELECT value FROM setting WHERE id = ?", id).value_or(space.limits.*limit);
   }
   return space;
+}
+
+std::vector<SpaceRow> FileTable::space_by_account(AccountId after, std::size_t limit) {
+  return sql_.all<SpaceRow>(
+      "SELECT * FROM space WHERE account > ? AND used_bytes > 0 ORDER BY account LIMIT ?", after, limit);
 }
 
 void FileTable::set_limits(const FileLimits& limits) {

@@ -17,6 +17,11 @@ struct FileRow {
   std::int64_t expires_ms = 0;  // counts while nothing uses it
 };
 
+struct SpaceRow {
+  AccountId account;
+  std::uint64_t used_bytes = 0;
+};
+
 // What uses files: a message, or an account or a room with its picture. Each is a position of its own.
 using Holder = base::StrongId<struct HolderTag>;
 [[nodiscard]] Holder holder(auto id) { return Holder(id.value()); }
@@ -32,7 +37,8 @@ class FileTable {
 
   // Not one that is gone.
   [[nodiscard]] std::optional<FileRow> find(FileId id);
-  [[nodiscard]] std::vector<File> of(AccountId owner, FileId before, std::size_t limit);
+  // Returns the newest files first.
+  [[nodiscard]] std::vector<FileRow> of(AccountId owner, FileId before, std::size_t limit);
   void insert(const FileRow& row);
   // Its numbers.
   void update(const FileRow& row);
@@ -55,12 +61,15 @@ class FileTable {
   std::size_t release(Holder holder, std::int64_t now_ms);
   [[nodiscard]] std::vector<File> used_by(Holder holder);
   [[nodiscard]] FileId picture_of(Holder holder);
+  // Returns the holders in ascending order, also after the file was deleted.
   [[nodiscard]] std::vector<Holder> holders_of(FileId file);
   // Those with files, newest first. No conversation: of all.
   [[nodiscard]] std::vector<MessageId> messages(ConversationId conversation, MessageId before,
                                                 std::size_t limit);
 
   [[nodiscard]] FileSpace space(AccountId account);
+  // Returns, in id order, the accounts that use any space.
+  [[nodiscard]] std::vector<SpaceRow> space_by_account(AccountId after, std::size_t limit);
   void set_limits(const FileLimits& limits);
 
  private:

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <string>
 #include <string_view>
 
 #include "base/blob_hash.h"
@@ -52,6 +53,22 @@ struct FileView {
   File file;
   bool is_complete = false;
   std::uint64_t written_bytes = 0;  // without a gap
+};
+
+// A file as an admin sees it.
+struct AccountFile {
+  FileId id;
+  FileLabel label;
+  bool is_complete = false;
+  std::uint32_t uses = 0;  // by messages and pictures
+};
+
+// The file space that one account uses.
+struct FileUsage {
+  AccountId account;
+  std::string name;
+  bool is_alive = false;
+  std::uint64_t used_bytes = 0;
 };
 
 }  // namespace parley::chat

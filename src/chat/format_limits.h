@@ -21,6 +21,19 @@ inline constexpr std::size_t kGuessesUntilSiege = 20;  // at a name; from then o
 inline constexpr std::size_t kGuessesAtName = 100;
 inline constexpr std::size_t kHomesOfAccount = 10;
 
+// The following limits apply from state format 4 on.
+
+// An incomplete upload reserves space without using a disk, so the reservation ends this long after the last
+// new chunk. Measured in cluster time.
+inline constexpr std::int64_t kStalledUploadLifetime_ms = 15LL * 60 * 1000;
+// Other members can add a person to only this many rooms in total. The rest of base::kMaxRoomsPerAccount is
+// reserved for the person's own choices and for admins.
+inline constexpr std::size_t kMaxRoomsWhenAdded = 900;
+// The number of rooms that one member can add a person to before the person has read or muted them.
+inline constexpr std::size_t kMaxPendingAdditions = 200;
+// base::kMaxPins counts the pins that the caller sees. This limit bounds all pins of one conversation.
+inline constexpr std::size_t kMaxPinsIncludingHidden = 250;
+
 struct FormatLimits {
   std::int64_t max_results = base::kMaxResults;
   std::size_t forget_at_once = 64;  // results beyond max_results, with each new one

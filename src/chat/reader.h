@@ -132,6 +132,9 @@ class Reader {
   [[nodiscard]] base::Result<Page<Message>> messages_with_files(AccountId caller, const MessageQuery& query);
   [[nodiscard]] base::Result<Page<File>> uploads(AccountId caller, const PageRequest& page);
   [[nodiscard]] base::Result<FileSpace> file_space(AccountId caller);
+  // The service checks that the caller of these two queries is an admin.
+  [[nodiscard]] base::Result<Page<FileUsage>> file_usage(const PageRequest& page);
+  [[nodiscard]] base::Result<Page<AccountFile>> account_files(const Whom& owner, const PageRequest& page);
   // As many shelves as make some thousands.
   [[nodiscard]] base::Result<base::NamedBlobs> blobs(unsigned first_shelf);
 

@@ -42,6 +42,10 @@ base::Result<std::optional<ConversationId>> conversation_asked(Store& store, Acc
                                                           : error_of(Verdict::not_in_room));
 }
 
+std::vector<FileRow> page_of_files(Store& store, AccountId owner, FileId last, std::size_t limit) {
+  return store.files.of(owner, last.is_none() ? FileId(INT64_MAX) : last, limit);
+}
+
 }  // namespace
 
 base::Result<FileView> Reader::file(AccountId caller, FileId id) {
@@ -103,10 +107,45 @@ base::Result<Page<Message>> Reader::messages_with_files(AccountId caller, const 
 }
 
 base::Result<Page<File>> Reader::uploads(AccountId caller, const PageRequest& page) {
-  return state_->paged<File>(
-      "uploads " + std::to_string(caller.value()), page, &File::id, [&](FileId last, std::size_t limit) {
-        return state_->store.files.of(caller, last.is_none() ? FileId(INT64_MAX) : last, limit);
+  return state_->paged<File>("uploads " + std::to_string(caller.value()), page, &File::id,
+                             [&](FileId last, std::size_t limit) {
+                               std::vector<File> files;
+                               for (FileRow& row : page_of_files(state_->store, caller, last, limit)) {
+                                 files.push_back(std::move(row.file));
+                               }
+                               return files;
+                             });
+}
+
+base::Result<Page<FileUsage>> Reader::file_usage(const PageRequest& page) {
+  return state_->paged<FileUsage>(
+      "file usage", page, &FileUsage::account, [&](AccountId last, std::size_t limit) {
+        Store& store = state_->store;
+        std::vector<FileUsage> usage;
+        for (const SpaceRow& row : store.files.space_by_account(last, limit)) {
+          usage.push_back(
+              {row.account, store.name_of(row.account), store.is_alive(row.account), row.used_bytes});
+        }
+        return usage;
       });
+}
+
+base::Result<Page<AccountFile>> Reader::account_files(const Whom& owner, const PageRequest& page) {
+  return state_->query([&]() -> base::Result<Page<AccountFile>> {
+    const auto account = state_->store.find_including_deleted(owner);
+    if (!account) {
+      return std::unexpected(account_not_found());
+    }
+    return state_->paged<AccountFile>(
+        "files of " + std::to_string(account->id.value()), page, &AccountFile::id,
+        [&](FileId last, std::size_t limit) {
+          std::vector<AccountFile> files;
+          for (FileRow& row : page_of_files(state_->store, account->id, last, limit)) {
+            files.push_back({row.file.id, std::move(row.file.label), row.unstored_bytes == 0, row.uses});
+          }
+          return files;
+        });
+  });
 }
 
 base::Result<FileSpace> Reader::file_space(AccountId caller) {

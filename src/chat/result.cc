@@ -96,6 +96,14 @@ constexpr auto kVerdictWords = std::to_array<VerdictWords>({
      "A file can be sent 100 times. Upload it anew."},
     {Verdict::no_picture, Code::invalid_argument, "NOT_A_PICTURE", "file_id",
      "A picture is a PNG, JPEG, GIF, WebP or AVIF of up to 262 KB."},
+    {Verdict::last_admin, Code::failed_precondition, "LAST_ADMIN", "",
+     "This account is the chat's only admin. Make another account an admin first."},
+    {Verdict::too_many_additions, Code::failed_precondition, "TOO_MANY_ADDITIONS", "account_ids",
+     "One of these people is already in 900 rooms, or has not yet read 200 rooms that you added them to. "
+     "Ask them to read or leave some rooms, or ask an admin to add them."},
+    {Verdict::too_many_hidden_pins, Code::failed_precondition, "TOO_MANY_PINS", "",
+     "This conversation has reached its limit of 250 pins, most of them on messages that you cannot see. Ask "
+     "a member who can see those messages to unpin some."},
 });
 
 }  // namespace

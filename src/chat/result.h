@@ -61,8 +61,11 @@ enum class Verdict : std::uint8_t {
   chunk_differs = 40,
   too_many_uses = 41,
   no_picture = 42,
+  last_admin = 43,
+  too_many_additions = 44,
+  too_many_hidden_pins = 45,
 };
-inline constexpr Verdict kNewestVerdict = Verdict::no_picture;
+inline constexpr Verdict kNewestVerdict = Verdict::too_many_hidden_pins;
 
 struct CommandResult {
   Verdict verdict = Verdict::done;

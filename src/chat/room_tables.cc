@@ -2,8 +2,10 @@
 
 #include <algorithm>
 #include <iterator>
+#include <utility>
 
 #include "base/limits.h"
+#include "chat/access.h"
 
 namespace parley::chat {
 
@@ -79,10 +81,51 @@ std::vector<Seat> RoomTable::first_by_rank(RoomId room, std::size_t limit) {
       room, limit);
 }
 
-void RoomTable::insert_seat(const Seat& seat) {
-  sql_.change("INSERT INTO seat VALUES (?, ?, ?, ?, ?, ?, 0)", seat.room, seat.account, seat.since,
-              seat.reads_after, seat.read_up_to, seat.is_owner);
-  count_member(seat.room, 1);
+std::vector<Seat> RoomTable::first_active_by_rank(RoomId room, std::size_t limit) {
+  return sql_.all<Seat>(
+      "SELECT * FROM seat INDEXED BY seat_by_rank WHERE room = ? AND (SELECT alive FROM account WHERE id = "
+      "seat.account) AND (SELECT standing FROM standing WHERE account = seat.account) IS NOT ? ORDER BY "
+      "owner "
+      "DESC, since, account LIMIT ?",
+      room, Standing::disabled, limit);
+}
+
+void RoomTable::insert_seats(RoomId room, const std::vector<Seat>& seats) {
+  if (seats.empty()) {
+    return;
+  }
+  std::vector<Listener> added;
+  for (const Seat& seat : seats) {
+    sql_.change("INSERT INTO seat VALUES (?, ?, ?, ?, ?, ?, 0)", room, seat.account, seat.since,
+                seat.reads_after, seat.read_up_to, seat.is_owner);
+    added.push_back({seat.account, seat.since, seat.reads_after});
+  }
+  add_to_member_count(room, std::ssize(seats));
+  // Earlier events share the cached list, so the list is replaced and never modified.
+  if (const Listeners* const cached = listeners_.find(room)) {
+    std::ranges::sort(added, {}, &Listener::account);
+    std::vector<Listener> members;
+    members.reserve((*cached)->size() + added.size());
+    std::ranges::merge(**cached, added, std::back_inserter(members), {}, &Listener::account,
+                       &Listener::account);
+    listeners_.put(room, Listeners(std::move(members)));
+  }
+}
+
+void RoomTable::erase_seats(RoomId room, std::vector<AccountId> accounts) {
+  for (const AccountId account : accounts) {
+    sql_.change("DELETE FROM seat WHERE room = ? AND account = ?", room, account);
+    erase_addition(account, room);
+  }
+  add_to_member_count(room, -std::ssize(accounts));
+  if (const Listeners* const cached = listeners_.find(room)) {
+    std::ranges::sort(accounts);
+    std::vector<Listener> members = **cached;
+    std::erase_if(members, [&](const Listener& member) {
+      return std::ranges::binary_search(accounts, member.account);
+    });
+    listeners_.put(room, Listeners(std::move(members)));
+  }
 }
 
 void RoomTable::update_seat(const Seat& seat) {
@@ -90,14 +133,23 @@ void RoomTable::update_seat(const Seat& seat) {
               seat.read_up_to, seat.is_owner, seat.is_muted, seat.room, seat.account);
 }
 
-void RoomTable::erase_seat(RoomId room, AccountId account) {
-  sql_.change("DELETE FROM seat WHERE room = ? AND account = ?", room, account);
-  count_member(room, -1);
+void RoomTable::insert_addition(AccountId account, RoomId room, AccountId added_by) {
+  additions_.change("INSERT INTO addition VALUES (?, ?, ?)", account, room, added_by);
 }
 
-void RoomTable::count_member(RoomId room, int more) {
+void RoomTable::erase_addition(AccountId account, RoomId room) {
+  additions_.change("DELETE FROM addition WHERE account = ? AND room = ?", account, room);
+}
+
+std::size_t RoomTable::count_additions(AccountId account, AccountId added_by) {
+  return additions_
+      .first<std::size_t>("SELECT count(*) FROM addition WHERE account = ? AND added_by = ?", account,
+                          added_by)
+      .value_or(0);
+}
+
+void RoomTable::add_to_member_count(RoomId room, std::int64_t more) {
   rooms_.erase(room);
-  listeners_.erase(room);
   sql_.change("UPDATE room SET members = members + ? WHERE id = ?", more, room);
 }
 
@@ -165,6 +217,15 @@ std::vector<ReactionRow> DetailTable::reactions(MessageId message) {
 void DetailTable::insert_earlier_text(MessageId message, Position replaced_at, const EarlierText& text) {
   sql_.change("INSERT INTO earlier_text VALUES (?, ?, ?, ?)", replaced_at, message, text.written_at_unix_ms,
               text.body);
+}
+
+std::optional<OriginalText> DetailTable::original_text(MessageId message) {
+  return sql_.first<OriginalText>(
+      "SELECT position, body FROM earlier_text WHERE message = ? ORDER BY position", message);
+}
+
+void DetailTable::set_original_text(const OriginalText& text) {
+  sql_.change("UPDATE earlier_text SET body = ? WHERE position = ?", text.body, text.replaced_at);
 }
 
 void DetailTable::insert_reaction(MessageId message, const ReactionRow& reaction) {

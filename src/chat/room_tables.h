@@ -17,7 +17,10 @@ namespace parley::chat {
 class RoomTable {
  public:
   RoomTable(SQLite::Database& db, const StateFormat& format, std::size_t cache_limit)
-      : sql_(db, format, StateFormat::teams), rooms_(cache_limit), listeners_(cache_limit) {}
+      : sql_(db, format, StateFormat::teams),
+        additions_(db, format, StateFormat::fourth),
+        rooms_(cache_limit),
+        listeners_(cache_limit) {}
   void forget_cached();
 
   // Both are kept in memory: a send asks SQLite nothing.
@@ -37,18 +40,28 @@ class RoomTable {
   [[nodiscard]] std::size_t count_seats_of(AccountId account);
   // Owners, then the others; both by how long they have been there.
   [[nodiscard]] std::vector<Seat> first_by_rank(RoomId room, std::size_t limit);
-  void insert_seat(const Seat& seat);
+  // Like first_by_rank(), but skips the members whose accounts are disabled or deleted.
+  [[nodiscard]] std::vector<Seat> first_active_by_rank(RoomId room, std::size_t limit);
+  // Inserting and erasing update the cached listeners, so that a large room is not read again (rule 9).
+  void insert_seats(RoomId room, const std::vector<Seat>& seats);
+  void erase_seats(RoomId room, std::vector<AccountId> accounts);
   void update_seat(const Seat& seat);
-  void erase_seat(RoomId room, AccountId account);
+
+  // An addition records that another member put `account` into a room. The record is kept until the account
+  // reads, mutes or leaves that room.
+  void insert_addition(AccountId account, RoomId room, AccountId added_by);
+  void erase_addition(AccountId account, RoomId room);
+  [[nodiscard]] std::size_t count_additions(AccountId account, AccountId added_by);
 
   // No account: everybody.
   void insert_mention(RoomId room, AccountId account, MessageId message, AccountId sender);
   [[nodiscard]] std::uint32_t count_mentions(const Seat& seat);
 
  private:
-  void count_member(RoomId room, int more);
+  void add_to_member_count(RoomId room, std::int64_t more);
 
   Statements sql_;
+  Statements additions_;
   BoundedCache<RoomId, std::shared_ptr<const Room>> rooms_;
   BoundedCache<RoomId, Listeners> listeners_;
 };
@@ -67,6 +80,11 @@ struct ReactionRow {
   Position position;
   AccountId account;
   std::string emoji;
+};
+
+struct OriginalText {
+  Position replaced_at;
+  std::string body;
 };
 
 class DetailTable {
@@ -89,6 +107,9 @@ class DetailTable {
   [[nodiscard]] std::vector<EarlierText> earlier_texts(MessageId message);
   [[nodiscard]] std::vector<ReactionRow> reactions(MessageId message);
   void insert_earlier_text(MessageId message, Position replaced_at, const EarlierText& text);
+  // Returns the text that an edited message was first sent with.
+  [[nodiscard]] std::optional<OriginalText> original_text(MessageId message);
+  void set_original_text(const OriginalText& text);
   void insert_reaction(MessageId message, const ReactionRow& reaction);
   void erase_reaction(MessageId message, Position position);
 

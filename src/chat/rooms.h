@@ -19,7 +19,15 @@ struct FoldedName {
 };
 
 enum class MemberChange : std::uint8_t { none = 0, add = 1, remove = 2, make_owner = 3, make_member = 4 };
-enum class MessageChange : std::uint8_t { edit = 1, retract = 2, react = 3, unreact = 4, pin = 5, unpin = 6 };
+enum class MessageChange : std::uint8_t {
+  edit = 1,
+  retract = 2,
+  react = 3,
+  unreact = 4,
+  pin = 5,
+  unpin = 6,
+  delete_file = 7,  // occurs only in events, never in a ChangeMessage command
+};
 
 struct Room {
   RoomId id;

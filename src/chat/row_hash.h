@@ -46,6 +46,8 @@ enum class CountedTable : std::uint8_t {
   chunk = 25,
   file_use = 26,
   space = 27,
+  task = 28,
+  addition = 29,
 };
 
 class RowHash {

@@ -16,7 +16,7 @@ struct WalkedTable {
 };
 
 // By number; `state` is one row, which is in memory.
-constexpr std::array<WalkedTable, 28> kWalkedTables = {{
+constexpr std::array<WalkedTable, 30> kWalkedTables = {{
     {"state", 0, ""},
     {"account", 1, "SELECT * FROM account WHERE id > ? ORDER BY id LIMIT ?"},
     {"session", 1, "SELECT * FROM session WHERE position > ? ORDER BY position LIMIT ?"},
@@ -51,6 +51,8 @@ constexpr std::array<WalkedTable, 28> kWalkedTables = {{
     {"chunk", 2, "SELECT * FROM chunk WHERE (file, number) > (?, ?) ORDER BY file, number LIMIT ?"},
     {"file_use", 2, "SELECT * FROM file_use WHERE (holder, place) > (?, ?) ORDER BY holder, place LIMIT ?"},
     {"space", 1, "SELECT * FROM space WHERE account > ? ORDER BY account LIMIT ?"},
+    {"task", 2, "SELECT * FROM task WHERE (kind, subject) > (?, ?) ORDER BY kind, subject LIMIT ?"},
+    {"addition", 2, "SELECT * FROM addition WHERE (account, room) > (?, ?) ORDER BY account, room LIMIT ?"},
 }};
 constexpr auto kFirstTable = CountedTable::account;
 constexpr auto kLastOfFirstFormat = CountedTable::node;

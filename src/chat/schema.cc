@@ -276,8 +276,31 @@ CREATE INDEX file_use_by_conversation ON file_use (conversation) WHERE place = 0
 CREATE TABLE space (account INTEGER PRIMARY KEY, used_bytes INTEGER NOT NULL) STRICT;
 )sql";
 
+constexpr const char* kFourthTables = R"sql(
+CREATE TABLE task (
+  kind INTEGER NOT NULL,
+  subject INTEGER NOT NULL,
+  cursor INTEGER NOT NULL,
+  actor INTEGER NOT NULL,
+  PRIMARY KEY (kind, subject)
+) STRICT, WITHOUT ROWID;
+-- TaskKind::review_accounts, for the rooms and files of accounts that were disabled or deleted earlier.
+INSERT INTO task SELECT 5, 0, 0, 0 WHERE EXISTS (SELECT 1 FROM room) OR EXISTS (SELECT 1 FROM file);
+
+CREATE TABLE addition (
+  account INTEGER NOT NULL,
+  room INTEGER NOT NULL,
+  added_by INTEGER NOT NULL,
+  PRIMARY KEY (account, room)
+) STRICT, WITHOUT ROWID;
+CREATE INDEX addition_by_adder ON addition (account, added_by);
+
+CREATE INDEX standing_by_value ON standing (standing);
+)sql";
+
 // What each format adds to the one before.
-constexpr std::array<const char*, kStateFormat> kFormatSteps = {kTables, kTeamTables, kFileTables};
+constexpr std::array<const char*, kStateFormat> kFormatSteps = {kTables, kTeamTables, kFileTables,
+                                                                kFourthTables};
 
 int pragma_of(SQLite::Database& db, const char* pragma) { return db.execAndGet(pragma).getInt(); }
 

@@ -5,7 +5,7 @@
 
 namespace parley::chat {
 
-inline constexpr int kStateFormat = static_cast<int>(StateFormat::files);
+inline constexpr int kStateFormat = static_cast<int>(kNewestStateFormat);
 
 // Makes the tables of the first format in an empty file. Throws StateFailure for a newer format or another
 // program's file.

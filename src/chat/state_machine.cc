@@ -300,6 +300,7 @@ StateResult<std::unique_ptr<StateMachine>> StateMachine::open_for_test(StateOpti
 
 Position StateMachine::applied() const { return state_->store.row.applied; }
 Position StateMachine::checkpointed() const { return state_->checkpointed; }
+StateFormat StateMachine::format() const { return state_->store.format; }
 Stamp StateMachine::last_stamp() const { return state_->store.row.stamp; }
 std::uint64_t StateMachine::uncommitted_entries() const { return state_->uncommitted; }
 

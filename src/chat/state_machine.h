@@ -150,6 +150,7 @@ class StateMachine {
   // Whether it may name other blobs than when it was last asked. Never where there has been no file.
   [[nodiscard]] bool take_news_of_blobs();
   [[nodiscard]] std::optional<std::int64_t> next_expiry_cluster_time_ms() const;
+  [[nodiscard]] StateFormat format() const;
   // Of the last stamp applied: a new leader's cluster time goes on from the last one in its log.
   [[nodiscard]] Stamp last_stamp() const;
 

@@ -15,6 +15,11 @@ std::optional<AccountRow> Store::find(const Whom& whom) {
   return account && (whom.id.is_none() || whom.id == account->id) ? account : std::nullopt;
 }
 
+std::optional<AccountRow> Store::find_including_deleted(const Whom& whom) {
+  auto account = whom.id.is_none() ? accounts.find_alive(whom.name) : accounts.find(whom.id);
+  return account && account->name == whom.name ? account : std::nullopt;
+}
+
 std::int64_t server_time_unix_ms(const StateRow& row) {
   // The next millisecond: an id of the same one could lie before the highest forgotten.
   const std::int64_t after_forgotten = row.forgotten.is_none() ? 0 : row.forgotten.unix_ms() + 1;

@@ -18,6 +18,7 @@
 #include "chat/session_table.h"
 #include "chat/sqlite.h"
 #include "chat/state_row.h"
+#include "chat/task_table.h"
 
 namespace parley::chat {
 
@@ -37,7 +38,8 @@ struct Store {
         rooms(db, format, cache_limit),
         details(db, format),
         profiles(db, format),
-        files(db, format) {}
+        files(db, format),
+        tasks(db, format) {}
 
   // After a rollback, and when a reader's snapshot changes: what was derived is rebuilt from the database.
   void reload() {
@@ -51,6 +53,7 @@ struct Store {
     rooms.forget_cached();
     details.forget_cached();
     files.forget_cached();
+    tasks.forget_cached();
     row = state_rows.load();
     format = state_rows.load_format();
   }
@@ -66,10 +69,16 @@ struct Store {
     const auto account = accounts.find(id);
     return account && account->alive;
   }
+  // Whether the account is neither deleted nor disabled.
+  [[nodiscard]] bool is_active(AccountId id) {
+    return is_alive(id) && access.standing(id) != Standing::disabled;
+  }
 
   [[nodiscard]] std::string name_of(AccountId id);
   // Alive.
   [[nodiscard]] std::optional<AccountRow> find(const Whom& whom);
+  // Like find(), but also returns a deleted account if `whom` has its id.
+  [[nodiscard]] std::optional<AccountRow> find_including_deleted(const Whom& whom);
   [[nodiscard]] GuessBudget guess_budget(NameKey name, AccountId account, const Origin& from) {
     return guesses.budget(name, account, from.network, row.stamp);
   }
@@ -91,6 +100,7 @@ struct Store {
   DetailTable details;
   ProfileTable profiles;
   FileTable files;
+  TaskTable tasks;
   StateRow row;
 };
 

@@ -2,6 +2,7 @@
 // Owned by: StateMachine::apply, for one call.
 #pragma once
 
+#include <algorithm>
 #include <optional>
 #include <string>
 #include <vector>
@@ -38,6 +39,10 @@ class Turn {
   void forget(const ResultTable::Key& key);
   [[nodiscard]] std::int64_t now_ms() const { return store_.row.stamp.cluster_time_ms; }
   [[nodiscard]] std::int64_t wall_unix_ms() const { return store_.row.stamp.wall_unix_ms; }
+  [[nodiscard]] bool has_format(StateFormat format) const { return store_.format >= format; }
+  [[nodiscard]] static std::size_t spend(std::size_t budget, std::size_t cost) {
+    return budget - std::min(budget, cost);
+  }
 
   // turn_events.cc
   void emit(std::vector<AccountId> audience, AccountId author, const RequestKey* request,
@@ -78,6 +83,8 @@ class Turn {
   [[nodiscard]] CommandResult apply(const RevokeLink& command);
   [[nodiscard]] CommandResult apply(const SetStanding& command);
   [[nodiscard]] bool may_administer(const std::optional<Authority>& who);
+  // Whether the account must remain an admin because no other admin exists.
+  [[nodiscard]] bool is_last_admin(AccountId account);
   void set_standing(AccountId account, Standing standing);
   void audit(Action action, AccountId actor, AccountId subject, LinkId link = {});
 
@@ -100,7 +107,8 @@ class Turn {
   [[nodiscard]] CommandResult apply(const ChangeMessage& command);
   [[nodiscard]] Changed rewrite(const ChangeMessage& command, const MessageRow& message, DetailRow& details);
   [[nodiscard]] Changed react(const ChangeMessage& command);
-  [[nodiscard]] Changed pin(bool is_wanted, ConversationId conversation, DetailRow& details);
+  [[nodiscard]] Changed pin(const ChangeMessage& command, ConversationId conversation, DetailRow& details);
+  [[nodiscard]] Verdict check_pin_limits(AccountId account, ConversationId conversation);
 
   // turn_rooms.cc
   [[nodiscard]] CommandResult apply(const CreateRoom& command);
@@ -109,14 +117,18 @@ class Turn {
   [[nodiscard]] CommandResult apply(const ChangeMembers& command);
   [[nodiscard]] CommandResult apply(const SetSeat& command);
   // Each leaves in `accounts` those for whom something has changed.
-  [[nodiscard]] Verdict add_members(const Room& room, std::vector<AccountId>& accounts);
+  // `added_by` is none where the limits on adding other people do not apply.
+  [[nodiscard]] Verdict add_members(const Room& room, std::vector<AccountId>& accounts, AccountId added_by);
   [[nodiscard]] Verdict set_owners(RoomId room, std::vector<AccountId>& accounts, bool are_owners);
-  void remove_member(RoomId room, AccountId account);
+  void remove_members(RoomId room, const std::vector<AccountId>& accounts);
+  // Returns the members who can own the room: owners first, then the others, each by time of joining.
+  [[nodiscard]] std::vector<Seat> owner_candidates(RoomId room, std::size_t limit);
+  // Makes the first candidate an owner unless a candidate already is one. Returns the new owner, or none.
+  AccountId ensure_owner(RoomId room);
 
   // turn_files.cc
   [[nodiscard]] CommandResult apply(const CreateFile& command);
   [[nodiscard]] CommandResult apply(const NoteChunk& command);
-  [[nodiscard]] CommandResult apply(const DeleteFile& command);
   [[nodiscard]] CommandResult apply(const SetPicture& command);
   [[nodiscard]] CommandResult apply(const SetFileLimits& command);
   [[nodiscard]] std::expected<FileRow, Verdict> own_file(FileId id, AccountId account);
@@ -124,8 +136,30 @@ class Turn {
   [[nodiscard]] std::expected<FileRow, Verdict> usable_file(FileId id, AccountId account);
   // Gives its files to the message of this position. Their names.
   [[nodiscard]] std::string attach(const SendMessage& command, ConversationId conversation);
+  // Returns when the file expires if no further chunk arrives and nothing uses the file.
+  [[nodiscard]] std::int64_t upload_expiry_ms(std::uint64_t unstored_bytes) const;
+
+  // turn_file_deletion.cc
+  [[nodiscard]] CommandResult apply(const DeleteFile& command);
+  [[nodiscard]] CommandResult apply(const DeleteAccountFiles& command);
+  // With a `request`, the first event is part of this command. All other events are left to a task.
+  void delete_file(const FileRow& row, AccountId actor, const RequestKey* request);
+  void remove_file_name(MessageId id, FileId file);
+  // Records the event for the file's next holder. Returns whether all holders have their event.
+  [[nodiscard]] bool announce_deleted_file(Task& task, const base::RequestId& request_id);
+
+  // turn_tasks.cc
+  // Queues the work that follows when an account is deleted, disabled or enabled again.
+  void queue_account_tasks(AccountId account);
+  void sweep_tasks(std::size_t& budget);
+  // These functions advance the task's cursor within the budget, and return whether the task is finished.
+  [[nodiscard]] bool advance(Task& task, std::size_t& budget);
+  [[nodiscard]] bool ensure_owners(Task& task, std::size_t& budget);
+  [[nodiscard]] bool delete_files(Task& task, std::size_t& budget);
+  [[nodiscard]] bool review_accounts(Task& task, std::size_t& budget);
 
   // turn_sweep.cc
+  [[nodiscard]] CommandResult apply(const RaiseFormat& command);
   [[nodiscard]] CommandResult apply(const Sweep& command);
   [[nodiscard]] CommandResult apply(const Tick& command);
   [[nodiscard]] CommandResult apply(const CompareStates& command);
@@ -140,6 +174,7 @@ class Turn {
   Position position_;
   const Origin* origin_ = nullptr;  // of the command, if it has one
   std::vector<SharedEvent> events_;
+  bool has_record_ = false;  // table `event` takes only one row for each position
 };
 
 // What a sweep would do now, and when something will next be due.

@@ -30,6 +30,11 @@ bool Turn::may_administer(const std::optional<Authority>& who) {
   return !who || store_.access.standing(who->account) == Standing::admin;
 }
 
+bool Turn::is_last_admin(AccountId account) {
+  return has_format(StateFormat::fourth) && store_.access.standing(account) == Standing::admin &&
+         !store_.access.has_admin_besides(account);
+}
+
 void Turn::set_standing(AccountId account, Standing standing) {
   store_.access.set_standing(account, standing);
   store_.access.erase_links_of(account);
@@ -165,8 +170,14 @@ CommandResult Turn::apply(const SetStanding& command) {
   if (account->id == actor_of(command)) {  // two admins cannot leave none
     return refuse(Verdict::own_standing);
   }
-  if (store_.access.standing(account->id) != command.standing) {
+  if (const Standing before = store_.access.standing(account->id); before != command.standing) {
+    if (is_last_admin(account->id)) {  // only the operator gets here, since any other caller is an admin
+      return refuse(Verdict::last_admin);
+    }
     set_standing(account->id, command.standing);
+    if (before == Standing::disabled || command.standing == Standing::disabled) {
+      queue_account_tasks(account->id);
+    }
     if (command.standing == Standing::disabled) {
       end_all_sessions(account->id, {});
     }

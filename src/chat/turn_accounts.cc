@@ -130,11 +130,16 @@ CommandResult Turn::apply(const DeleteAccount& command) {
   if (const Verdict verdict = judge_password(account, command.checked); verdict != Verdict::done) {
     return refuse(verdict);
   }
+  // The only account may go, because the next account to register becomes the admin.
+  if (is_last_admin(account->id) && store_.accounts.names_from({}, {}, 2).size() > 1) {
+    return refuse(Verdict::last_admin);
+  }
   store_.accounts.mark_gone(account->id);
   store_.guesses.erase_homes(account->id);
   store_.profiles.erase(account->id);
   store_.files.release(holder(account->id), now_ms());
   set_standing(account->id, Standing::member);
+  queue_account_tasks(account->id);
   end_all_sessions(account->id, {});
   audit(Action::deleted_account, account->id, account->id);
   Deletion deletion{.account = account->id, .told_all = false, .after_peer = {}};

@@ -34,7 +34,10 @@ CommandResult Turn::apply(const ChangeMessage& command) {
       break;
     case MessageChange::pin:
     case MessageChange::unpin:
-      changed = pin(command.change == MessageChange::pin, message->place.conversation, details);
+      changed = pin(command, message->place.conversation, details);
+      break;
+    case MessageChange::delete_file:  // well_formed() rejects such a command
+      break;
   }
   if (!changed || !*changed) {
     return changed ? done(command.authority.account) : refuse(changed.error());
@@ -97,15 +100,35 @@ Turn::Changed Turn::react(const ChangeMessage& command) {
   return true;
 }
 
-Turn::Changed Turn::pin(bool is_wanted, ConversationId conversation, DetailRow& details) {
+Turn::Changed Turn::pin(const ChangeMessage& command, ConversationId conversation, DetailRow& details) {
+  const bool is_wanted = command.change == MessageChange::pin;
   if (is_wanted != details.pinned_in.is_none()) {
     return false;
   }
-  if (is_wanted && store_.details.pinned_in(conversation).size() >= base::kMaxPins) {
-    return std::unexpected(Verdict::too_many_pins);
+  if (is_wanted) {
+    if (const Verdict verdict = check_pin_limits(command.authority.account, conversation);
+        verdict != Verdict::done) {
+      return std::unexpected(verdict);
+    }
   }
   details.pinned_in = is_wanted ? conversation : ConversationId();
   return true;
+}
+
+// Nobody can unpin a message that they do not see, so such pins do not count towards base::kMaxPins.
+Verdict Turn::check_pin_limits(AccountId account, ConversationId conversation) {
+  std::vector<MessageId> pins = store_.details.pinned_in(conversation);
+  const std::size_t total = pins.size();
+  if (has_format(StateFormat::fourth) && total >= base::kMaxPins) {
+    const auto seat = store_.rooms.seat(conversation, account);
+    std::erase_if(pins, [&](MessageId id) {
+      return seat ? id <= seat->reads_after : !sees(store_, account, *store_.messages.place(id));
+    });
+  }
+  if (pins.size() >= base::kMaxPins) {
+    return Verdict::too_many_pins;
+  }
+  return total >= kMaxPinsIncludingHidden ? Verdict::too_many_hidden_pins : Verdict::done;
 }
 
 }  // namespace parley::chat

@@ -21,6 +21,7 @@ void Turn::emit(std::vector<AccountId> audience, AccountId author, const Request
 // Kept for replay, the oldest dropped for it; what is shown now is what a replay will show.
 void Turn::record(EventRecord event) {
   event.position = position_;
+  has_record_ = true;
   StateRow& row = store_.row;
   row.events_bytes += store_.events.insert(event);
   ++row.events;

@@ -1,4 +1,5 @@
 #include "base/limits.h"
+#include "chat/file_names.h"
 #include "chat/turn.h"
 
 namespace parley::chat {
@@ -16,10 +17,11 @@ CommandResult Turn::apply(const CreateFile& command) {
   if (space.cluster_used_bytes + charged_bytes(label) > space.limits.cluster_bytes) {
     return refuse(Verdict::cluster_full);
   }
+  const std::uint64_t unstored_bytes = label.size_bytes + label.preview_bytes;
   store_.files.insert({.file = {FileId(position_.value()), label},
                        .owner = owner,
-                       .unstored_bytes = label.size_bytes + label.preview_bytes,
-                       .expires_ms = now_ms() + base::kUploadLifetime_ms});
+                       .unstored_bytes = unstored_bytes,
+                       .expires_ms = upload_expiry_ms(unstored_bytes)});
   return done(owner);
 }
 
@@ -46,19 +48,15 @@ CommandResult Turn::apply(const NoteChunk& command) {
   } else if (command.is_stored && !known->is_stored) {
     store_.files.put_chunk(command.file, command.number, {command.hash, command.size_bytes, true});
     row->unstored_bytes -= command.size_bytes;
-    row->expires_ms = now_ms() + base::kUploadLifetime_ms;
+    row->expires_ms = upload_expiry_ms(row->unstored_bytes);
     store_.files.update(*row);
   }
   return done(row->owner);
 }
 
-CommandResult Turn::apply(const DeleteFile& command) {
-  const auto row = own_file(command.file, command.authority.account);
-  if (!row) {
-    return refuse(row.error());
-  }
-  store_.files.mark_gone(*row);
-  return done(row->owner);
+std::int64_t Turn::upload_expiry_ms(std::uint64_t unstored_bytes) const {
+  const bool expires_soon = unstored_bytes > 0 && has_format(StateFormat::fourth);
+  return now_ms() + (expires_soon ? kStalledUploadLifetime_ms : base::kUploadLifetime_ms);
 }
 
 CommandResult Turn::apply(const SetPicture& command) {
@@ -119,13 +117,13 @@ std::expected<FileRow, Verdict> Turn::usable_file(FileId id, AccountId account) 
 }
 
 std::string Turn::attach(const SendMessage& command, ConversationId conversation) {
-  std::string names;
+  std::vector<File> files;
   for (std::size_t place = 0; place < command.files.size(); ++place) {
     FileRow row = *store_.files.find(command.files[place]);
-    names += (place == 0 ? "" : ", ") + row.file.label.name;
+    files.push_back(row.file);
     store_.files.use(holder(position_), place, std::move(row), conversation);
   }
-  return names;
+  return list_of_names(files);
 }
 
 }  // namespace parley::chat

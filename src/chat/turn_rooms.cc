@@ -1,4 +1,5 @@
 #include <algorithm>
+#include <utility>
 
 #include "base/limits.h"
 #include "chat/turn.h"
@@ -16,7 +17,7 @@ CommandResult Turn::apply(const CreateRoom& command) {
   const RoomId id(position_.value());
   store_.rooms.insert({id, command.name.shown, command.topic, command.by_invitation, command.hides_past},
                       command.name.key);
-  store_.rooms.insert_seat({id, maker, position_, {}, MessageId(position_.value()), true});
+  store_.rooms.insert_seats(id, {Seat{id, maker, position_, {}, MessageId(position_.value()), true}});
   return done(command, EventRecord::OfRoom{id, MemberChange::add, {maker}});
 }
 
@@ -54,12 +55,13 @@ CommandResult Turn::apply(const JoinOrLeave& command) {
   }
   const auto room = store_.rooms.find(command.room);
   // Who comes first would own it, and could delete all that was kept.
-  if (room->is_archived && room->member_count == 0 && !may_administer(command.authority)) {
+  if (command.joins && room->is_archived && owner_candidates(room->id, 1).empty() &&
+      !may_administer(command.authority)) {
     return refuse(Verdict::not_admin);
   }
   if (!command.joins) {
-    remove_member(command.room, self.front());
-  } else if (const Verdict added = add_members(*room, self); added != Verdict::done) {
+    remove_members(command.room, self);
+  } else if (const Verdict added = add_members(*room, self, {}); added != Verdict::done) {
     return refuse(added);
   }
   return done(command, EventRecord::OfRoom{command.room,
@@ -79,12 +81,12 @@ CommandResult Turn::apply(const ChangeMembers& command) {
   std::vector<AccountId> accounts = command.accounts;
   Verdict verdict = Verdict::done;
   if (adds) {
-    verdict = add_members(*room, accounts);
+    verdict = add_members(*room, accounts, may_administer(command.authority) ? AccountId() : seat->account);
   } else if (!std::ranges::all_of(
                  accounts, [&](AccountId one) { return store_.rooms.seat(room->id, one).has_value(); })) {
     verdict = Verdict::no_such_member;
   } else if (command.change == MemberChange::remove) {
-    std::ranges::for_each(accounts, [&](AccountId one) { remove_member(room->id, one); });
+    remove_members(room->id, accounts);
   } else {
     verdict = set_owners(room->id, accounts, command.change == MemberChange::make_owner);
   }
@@ -95,21 +97,37 @@ CommandResult Turn::apply(const ChangeMembers& command) {
                           : done(command, EventRecord::OfRoom{room->id, command.change, accounts});
 }
 
-Verdict Turn::add_members(const Room& room, std::vector<AccountId>& accounts) {
+Verdict Turn::add_members(const Room& room, std::vector<AccountId>& accounts, AccountId added_by) {
   if (!std::ranges::all_of(accounts, [&](AccountId one) { return store_.is_alive(one); })) {
     return Verdict::no_such_account;
   }
   std::erase_if(accounts, [&](AccountId one) { return store_.rooms.seat(room.id, one).has_value(); });
-  if (room.member_count + accounts.size() > base::kMaxRoomMembers ||
-      std::ranges::any_of(accounts, [&](AccountId one) {
-        return store_.rooms.count_seats_of(one) >= base::kMaxRoomsPerAccount;
-      })) {
+  if (room.member_count + accounts.size() > base::kMaxRoomMembers) {
     return Verdict::too_many_seats;
   }
+  const bool is_limited = !added_by.is_none() && has_format(StateFormat::fourth);
   const MessageId now(position_.value());
+  std::vector<Seat> seats;
   for (const AccountId account : accounts) {
-    store_.rooms.insert_seat(
+    const std::size_t rooms = store_.rooms.count_seats_of(account);
+    if (rooms >= base::kMaxRoomsPerAccount) {
+      return Verdict::too_many_seats;
+    }
+    if (is_limited && (rooms >= kMaxRoomsWhenAdded ||
+                       store_.rooms.count_additions(account, added_by) >= kMaxPendingAdditions)) {
+      return Verdict::too_many_additions;
+    }
+    seats.push_back(
         {room.id, account, position_, room.hides_past ? now : MessageId(), now, room.member_count == 0});
+  }
+  store_.rooms.insert_seats(room.id, seats);
+  if (is_limited) {
+    for (const AccountId account : accounts) {
+      store_.rooms.insert_addition(account, room.id, added_by);
+    }
+  }
+  if (has_format(StateFormat::fourth)) {
+    ensure_owner(room.id);  // all earlier members may be disabled
   }
   return Verdict::done;
 }
@@ -117,8 +135,10 @@ Verdict Turn::add_members(const Room& room, std::vector<AccountId>& accounts) {
 Verdict Turn::set_owners(RoomId room, std::vector<AccountId>& accounts, bool are_owners) {
   std::erase_if(accounts,
                 [&](AccountId one) { return store_.rooms.seat(room, one)->is_owner == are_owners; });
-  if (!are_owners && std::ranges::count(store_.rooms.first_by_rank(room, accounts.size() + 1), true,
-                                        &Seat::is_owner) == std::ssize(accounts)) {
+  const auto stays_owner = [&](const Seat& seat) {
+    return seat.is_owner && std::ranges::find(accounts, seat.account) == accounts.end();
+  };
+  if (!are_owners && std::ranges::none_of(owner_candidates(room, accounts.size() + 1), stays_owner)) {
     return Verdict::last_owner;
   }
   for (const AccountId account : accounts) {
@@ -129,16 +149,26 @@ Verdict Turn::set_owners(RoomId room, std::vector<AccountId>& accounts, bool are
   return Verdict::done;
 }
 
-void Turn::remove_member(RoomId room, AccountId account) {
-  store_.rooms.erase_seat(room, account);
-  auto first = store_.rooms.first_by_rank(room, 1);
-  if (!first.empty()) {
-    if (!std::exchange(first.front().is_owner, true)) {
-      store_.rooms.update_seat(first.front());
-    }
-  } else if (const auto left = store_.rooms.find(room); left->by_invitation) {
+void Turn::remove_members(RoomId room, const std::vector<AccountId>& accounts) {
+  store_.rooms.erase_seats(room, accounts);
+  ensure_owner(room);
+  if (const auto left = store_.rooms.find(room); left->member_count == 0 && left->by_invitation) {
     store_.rooms.update(*left, "");  // nobody can come in again: its name is free
   }
+}
+
+std::vector<Seat> Turn::owner_candidates(RoomId room, std::size_t limit) {
+  return has_format(StateFormat::fourth) ? store_.rooms.first_active_by_rank(room, limit)
+                                         : store_.rooms.first_by_rank(room, limit);
+}
+
+AccountId Turn::ensure_owner(RoomId room) {
+  auto first = owner_candidates(room, 1);
+  if (first.empty() || std::exchange(first.front().is_owner, true)) {
+    return {};
+  }
+  store_.rooms.update_seat(first.front());
+  return first.front().account;
 }
 
 CommandResult Turn::apply(const SetSeat& command) {
@@ -146,6 +176,7 @@ CommandResult Turn::apply(const SetSeat& command) {
   if (!before) {
     return refuse(before.error());
   }
+  store_.rooms.erase_addition(before->account, before->room);
   Seat seat = *before;
   if (command.read_up_to) {
     const MessageId last =

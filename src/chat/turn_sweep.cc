@@ -17,8 +17,6 @@ bool is_due(const StateRow& row, const FormatLimits& limits, const ResultTable::
          row.stamp.cluster_time_ms - key.cluster_time_ms >= base::kResultLifetime_ms;
 }
 
-std::size_t spend(std::size_t budget, std::size_t cost) { return budget - std::min(budget, cost); }
-
 // Of sessions, guesses, links and files.
 std::optional<std::int64_t> first_expiry_ms(Store& store) {
   return std::ranges::min({store.sessions.first_expiry_ms(), store.guesses.first_expiry_ms(),
@@ -40,9 +38,13 @@ CommandResult Turn::apply(const Sweep&) {
   }
   budget -= store_.files.erase_expired(now_ms(), budget);
   sweep_deletions(budget);
+  sweep_tasks(budget);
   sweep_results(budget);
   return done({});
 }
+
+// StateMachine::apply has already raised the format.
+CommandResult Turn::apply(const RaiseFormat&) { return done({}); }
 
 // Cluster time has passed, which is all.
 CommandResult Turn::apply(const Tick&) { return done({}); }
@@ -86,7 +88,7 @@ void Turn::sweep_deletions(std::size_t& budget) {
       if (std::exchange(told_somebody, true)) {
         return;
       }
-      remove_member(seats.front().room, deletion->account);
+      remove_members(seats.front().room, {deletion->account});
       record({.author = deletion->account,
               .what = EventRecord::OfRoom{seats.front().room, MemberChange::remove, {deletion->account}}});
       budget = spend(budget, kRowsOfSeat);
@@ -162,7 +164,7 @@ bool has_sweep_work(Store& store, const FormatLimits& limits) {
   const std::int64_t now_ms = store.row.stamp.cluster_time_ms;
   const auto expires_ms = first_expiry_ms(store);
   const auto& result = store.results.lowest();
-  return (expires_ms && *expires_ms <= now_ms) || store.accounts.has_deletions() ||
+  return (expires_ms && *expires_ms <= now_ms) || store.accounts.has_deletions() || store.tasks.first() ||
          !store.details.first_abandoned().is_none() || (result && is_due(store.row, limits, *result));
 }
 

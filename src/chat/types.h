@@ -30,8 +30,9 @@ using FileId = base::StrongId<struct FileIdTag>;
 // Counts the passwords an account has had: 1 at creation.
 using PasswordVersion = base::StrongId<struct PasswordVersionTag>;
 
-// Which tables a state has, named by what came with them.
-enum class StateFormat : std::uint8_t { first = 1, teams = 2, files = 3 };
+// Determines which tables a state has and which rules commands follow (docs/state-machine.md).
+enum class StateFormat : std::uint8_t { first = 1, teams = 2, files = 3, fourth = 4 };
+inline constexpr StateFormat kNewestStateFormat = StateFormat::fourth;
 
 // What is kept of a token (SHA-256 or BLAKE2b-256 of its 32 random bytes). The token itself is never stored.
 struct SessionHash {

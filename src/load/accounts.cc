@@ -85,7 +85,9 @@ bool Accounts::remove(Owned& owned, const client::CallOptions& call) {
 std::vector<AccountLeft> Accounts::remove(client::CallOptions call) {
   const auto deadline = steady_clock::now() + call.timeout.value_or(std::chrono::seconds(10));
   std::vector<AccountLeft> left;
-  for (Owned& owned : owned_) {
+  // Newest first: in an empty chat the first account became the admin, and the last admin must leave last.
+  for (auto newest = owned_.rbegin(); newest != owned_.rend(); ++newest) {
+    Owned& owned = *newest;
     call.timeout = std::max(std::chrono::ceil<std::chrono::milliseconds>(deadline - steady_clock::now()),
                             std::chrono::milliseconds(0));
     if (call.stop.stop_requested() || call.timeout->count() == 0 || !remove(owned, call)) {
@@ -93,6 +95,7 @@ std::vector<AccountLeft> Accounts::remove(client::CallOptions call) {
     }
   }
   owned_.clear();
+  std::ranges::reverse(left);
   return left;
 }
 

@@ -45,6 +45,7 @@ struct ApplyProgress {
   // seen.
   std::atomic<std::int64_t> cluster_time_ms{0};
   std::atomic<std::int64_t> wall_unix_ms{0};
+  std::atomic<chat::StateFormat> format{chat::StateFormat::first};
   std::atomic<bool> has_sweep_work{false};
   std::atomic<std::int64_t> next_expiry_ms{INT64_MAX};  // of cluster time
   std::atomic<std::uint64_t> reusable_bytes{0};  // of the state's file: what was deleted leaves it as large

@@ -615,8 +615,8 @@ bool CoreLoop::is_tick_due() const {
          (next_expiry_ms != INT64_MAX && clock_.unstamped_ms(now_) >= kMostTimeUnstamped_ms);
 }
 
-// The leader's own commands: Sweep, Tick and CompareStates, one in flight, and only while nobody's write
-// waits (rule 9), or house_pace.h says that it is time all the same.
+// The leader's own commands: RaiseFormat, Sweep, Tick and CompareStates, one in flight, and only while
+// nobody's write waits (rule 9), or house_pace.h says that it is time all the same.
 void CoreLoop::keep_house() {
   if (founder_.has_state() && now_ >= next_announce_) {
     const bool knows_all = std::ranges::all_of(members_.voters, [this](const raft::Member& member) {
@@ -635,7 +635,13 @@ void CoreLoop::keep_house() {
   if (!log_.status().can_commit || !apply_trouble_.why.empty() || !pace_.is_time(is_idle, now_)) {
     return;
   }
-  if (progress_.has_sweep_work.load(std::memory_order_relaxed)) {
+  // Rule 19. A state of the first format has no rooms or files, and its next account command raises it.
+  const chat::StateFormat format = progress_.format.load(std::memory_order_relaxed);
+  if (format > chat::StateFormat::first && format < chat::kNewestStateFormat &&
+      common_command_.of(log_.core().configuration(), self_, 0) >=
+          chat::newest_command_of(chat::kNewestStateFormat)) {
+    housekeeping_ = writes_.propose_housekeeping(chat::encode(chat::RaiseFormat{}), now_);
+  } else if (progress_.has_sweep_work.load(std::memory_order_relaxed)) {
     housekeeping_ = writes_.propose_housekeeping(chat::encode(chat::Sweep{}), now_);
   } else if (is_tick_due()) {
     housekeeping_ = writes_.propose_housekeeping(chat::encode(chat::Tick{}), now_);

@@ -37,6 +37,7 @@ bool makes_room(std::string_view bytes) {
   }
   return command && (std::holds_alternative<chat::DeleteMessages>(*command) ||
                      std::holds_alternative<chat::DeleteFile>(*command) ||
+                     std::holds_alternative<chat::DeleteAccountFiles>(*command) ||
                      std::holds_alternative<chat::DeleteAccount>(*command));
 }
 

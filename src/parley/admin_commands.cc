@@ -34,6 +34,10 @@ struct AdminWords {
   std::optional<std::uint64_t> file_bytes;
   std::optional<std::uint64_t> account_bytes;
   std::optional<std::uint64_t> cluster_bytes;
+  std::uint64_t account_id = 0;
+  std::uint64_t file_id = 0;
+  bool deletes_unsent = false;
+  bool deletes_all = false;
 };
 using AdminWordsPtr = std::shared_ptr<AdminWords>;
 
@@ -345,6 +349,80 @@ void add_limits_command(Command& admin, const AdminWordsPtr& typed) {
   limits.run = as_errand(typed, file_limits);
 }
 
+std::string file_usage_line(const v1::FileUsage& usage) {
+  return fmt::format("{:>7}  {}{}", base::size_words(usage.used_bytes()), terminal_line(usage.name()),
+                     usage.deleted() ? fmt::format(" (deleted; --account-id {})", usage.account_id()) : "");
+}
+
+std::string account_file_line(const v1::AccountFile& one) {
+  const char* const unused_state = one.complete() ? "unsent" : "incomplete";
+  return fmt::format("{:>6}  {:>7}  {:<10}  {}", one.file().id(), base::size_words(one.file().size_bytes()),
+                     one.uses() > 0 ? "sent" : unused_state, terminal_line(one.file().name()));
+}
+
+ExitCode list_account_files(Errand& errand, const AdminWords& typed) {
+  if (typed.name.empty()) {
+    return typed.account_id != 0 ? errand.session().fail_usage("--account-id needs the account's NAME")
+                                 : errand.list(v1::ListFileUsageRequest(),
+                                               &v1::ListFileUsageResponse::accounts, file_usage_line);
+  }
+  v1::ListAccountFilesRequest request;
+  request.set_name(typed.name);
+  request.set_account_id(typed.account_id);
+  return errand.list(request, &v1::ListAccountFilesResponse::files, account_file_line);
+}
+
+ExitCode delete_account_files(Errand& errand, const AdminWords& typed) {
+  if (std::ranges::count(std::array{typed.file_id != 0, typed.deletes_unsent, typed.deletes_all}, true) !=
+      1) {
+    return errand.session().fail_usage("choose the files with exactly one of --file ID, --unsent and --all");
+  }
+  v1::DeleteAccountFilesRequest request;
+  request.set_name(typed.name);
+  request.set_account_id(typed.account_id);
+  request.set_file_id(typed.file_id);
+  request.set_include_sent(typed.deletes_all);
+  request.set_request_id(typed.request_id);
+  return errand.write<v1::DeleteAccountFilesResponse>(
+      request, typed.file_id != 0 ? fmt::format("file {} is deleted", typed.file_id)
+                                  : fmt::format("{} files of {} are being deleted",
+                                                typed.deletes_all ? "all" : "the unsent", typed.name));
+}
+
+void add_account_file_commands(Command& admin, const AdminWordsPtr& typed) {
+  const Option account_id{.name = "--account-id",
+                          .value = "ID",
+                          .about = "Select a deleted account, as parley admin files shows it",
+                          .take = count_into(typed->account_id)};
+  Command& files =
+      add_command(admin, "files", "List the file space that each account uses, or one account's files",
+                  "parley admin files bob");
+  files.arguments = {{.name = "NAME",
+                      .arity = Arity::optional,
+                      .about = "The account whose files to list",
+                      .take = checked_name_into(typed->name)}};
+  files.options = {account_id};
+  files.run = as_errand(typed, list_account_files);
+
+  Command& deleting =
+      add_command(admin, "delete-files", "Delete an account's files for everyone, permanently",
+                  "parley admin delete-files bob --unsent");
+  deleting.arguments = {whose(typed)};
+  deleting.options = {
+      {.name = "--file", .value = "ID", .about = "Delete this file", .take = count_into(typed->file_id)},
+      {.name = "--unsent",
+       .value = {},
+       .about = "Delete the files that no message or picture uses",
+       .take = flag_into(typed->deletes_unsent)},
+      {.name = "--all",
+       .value = {},
+       .about = "Delete all files, including sent ones",
+       .take = flag_into(typed->deletes_all)},
+      account_id};
+  add_request_id(deleting, typed->request_id);
+  deleting.run = as_errand(typed, delete_account_files);
+}
+
 }  // namespace
 
 void add_admin_commands(Command& program) {
@@ -362,6 +440,7 @@ void add_admin_commands(Command& program) {
   add_door_commands(admin, typed);
   add_standing_commands(admin, typed);
   add_limits_command(admin, typed);
+  add_account_file_commands(admin, typed);
 }
 
 }  // namespace parley::cli

@@ -21,12 +21,15 @@ const char* verb_of(int change, const std::array<const char*, Count>& verbs) {
 }
 
 std::string change_line(const v1::MessageChanged& changed) {
-  constexpr std::array kVerbs = {"changed", "edited",  "deleted", "reacted to", "took back a reaction to",
-                                 "pinned",  "unpinned"};
+  constexpr std::array kVerbs = {
+      "changed", "edited",   "deleted",          "reacted to", "took back a reaction to",
+      "pinned",  "unpinned", "deleted a file of"};
   const std::string& what =
       changed.change() == v1::MESSAGE_CHANGE_EDITED ? changed.message().body() : changed.emoji();
-  return fmt::format("{} {} [{}]{}{}", terminal_line(changed.actor()), verb_of(changed.change(), kVerbs),
-                     changed.message().id(), what.empty() ? "" : ": ", terminal_block(what, kBodyIndent));
+  return fmt::format("{} {} [{}]{}{}",
+                     changed.actor().empty() ? "the operator" : terminal_line(changed.actor()),
+                     verb_of(changed.change(), kVerbs), changed.message().id(), what.empty() ? "" : ": ",
+                     terminal_block(what, kBodyIndent));
 }
 
 std::string change_line(const v1::RoomChanged& changed) {

@@ -131,6 +131,71 @@ void set_file_limits(const CallPtr<v1::SetFileLimitsRequest, v1::SetFileLimitsRe
               [call, make] { write_as_admin(call, make, answer_position(call)); });
 }
 
+void list_file_usage(const CallPtr<v1::ListFileUsageRequest, v1::ListFileUsageResponse>& call) {
+  if (refused_any(*call, check_page_size(call->request().page_size()))) {
+    return;
+  }
+  read_as_admin(call, [call](chat::Reader& reader, const node::AsOf& as_of) {
+    const auto page = reader.file_usage({call->request().page_size(), call->request().page_token()});
+    if (refused_any(*call, page)) {
+      return;
+    }
+    for (const chat::FileUsage& usage : page->items) {
+      v1::FileUsage& out = *call->response().add_accounts();
+      out.set_name(usage.name);
+      out.set_account_id(usage.account.value());
+      out.set_deleted(!usage.is_alive);
+      out.set_used_bytes(usage.used_bytes);
+    }
+    call->response().set_next_page_token(page->next_page_token);
+    call->succeed(as_of);
+  });
+}
+
+void list_account_files(const CallPtr<v1::ListAccountFilesRequest, v1::ListAccountFilesResponse>& call) {
+  const auto owner = check_whom(call->request().name(), call->request().account_id());
+  if (refused_any(*call, owner, check_page_size(call->request().page_size()))) {
+    return;
+  }
+  read_as_admin(call, [call, whom = *owner](chat::Reader& reader, const node::AsOf& as_of) {
+    const auto page = reader.account_files(whom, {call->request().page_size(), call->request().page_token()});
+    if (refused_any(*call, page)) {
+      return;
+    }
+    for (const chat::AccountFile& file : page->items) {
+      v1::AccountFile& out = *call->response().add_files();
+      convert(chat::File{file.id, file.label}, *out.mutable_file());
+      out.set_complete(file.is_complete);
+      out.set_uses(file.uses);
+    }
+    call->response().set_next_page_token(page->next_page_token);
+    call->succeed(as_of);
+  });
+}
+
+void delete_account_files(
+    const CallPtr<v1::DeleteAccountFilesRequest, v1::DeleteAccountFilesResponse>& call) {
+  const auto& request = call->request();
+  const auto owner = check_whom(request.name(), request.account_id());
+  const auto request_id = request_id_of(*call, request.request_id());
+  if (refused_any(*call, owner, check_id("file_id", request.file_id()),
+                  check_that(request.file_id() == 0 || !request.include_sent(), "include_sent",
+                             "false when file_id is set"),
+                  request_id)) {
+    return;
+  }
+  const auto make = [call, &request, whom = *owner, id = *request_id](const auto& authority) {
+    return sealed(chat::DeleteAccountFiles{.request = {.id = id},
+                                           .authority = authority,
+                                           .origin = call->origin(),
+                                           .owner = whom,
+                                           .file = chat::FileId(request.file_id()),
+                                           .includes_sent = request.include_sent()});
+  };
+  with_format(call, chat::StateFormat::fourth,
+              [call, make] { write_as_admin(call, make, answer_position(call)); });
+}
+
 void set_picture(const CallPtr<v1::SetPictureRequest, v1::SetPictureResponse>& call) {
   const auto& request = call->request();
   if (!refused_any(*call, check_id("room_id", request.room_id()), check_id("file_id", request.file_id()))) {

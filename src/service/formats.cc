@@ -67,7 +67,12 @@ void write_formatted(const CallBasePtr& call, const std::string& request_id, cha
 
 std::optional<chat::Origin> origin_if_understood(const CallBase& call) {
   chat::Origin origin = call.origin();
-  origin.format = given(may_use(call, chat::StateFormat::files), chat::StateFormat::files);
+  for (const chat::StateFormat format : {chat::StateFormat::fourth, chat::StateFormat::files}) {
+    if (may_use(call, format)) {
+      origin.format = format;
+      return origin;
+    }
+  }
   return given(may_use(call, chat::StateFormat::teams), std::move(origin));
 }
 

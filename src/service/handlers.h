@@ -78,6 +78,9 @@ void list_files(const CallPtr<v1::ListFilesRequest, v1::ListFilesResponse>& call
 void list_uploads(const CallPtr<v1::ListUploadsRequest, v1::ListUploadsResponse>& call);
 void get_file_limits(const CallPtr<v1::GetFileLimitsRequest, v1::GetFileLimitsResponse>& call);
 void set_file_limits(const CallPtr<v1::SetFileLimitsRequest, v1::SetFileLimitsResponse>& call);
+void list_file_usage(const CallPtr<v1::ListFileUsageRequest, v1::ListFileUsageResponse>& call);
+void list_account_files(const CallPtr<v1::ListAccountFilesRequest, v1::ListAccountFilesResponse>& call);
+void delete_account_files(const CallPtr<v1::DeleteAccountFilesRequest, v1::DeleteAccountFilesResponse>& call);
 void set_picture(const CallPtr<v1::SetPictureRequest, v1::SetPictureResponse>& call);
 // chunks.cc
 void write_file(const CallPtr<v1::WriteFileRequest, v1::WriteFileResponse>& call);

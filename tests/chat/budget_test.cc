@@ -268,7 +268,9 @@ void live_through_rooms(World& world, const User& owner, const User& other) {
   EXPECT_TRUE(index.follow(world.read()));
   const RoomId room(world.act<CreateRoom>(owner, FoldedName{"a", "a"}).position.value());
   world.act<UpdateRoom>(owner, room, FoldedName{"b", "b"});
-  world.act<JoinOrLeave>(other, room, true);
+  for (const bool joins : {true, false, true}) {
+    world.act<JoinOrLeave>(other, room, joins);
+  }
   const MessageId id = world.say(owner, room, "@all").message.id;
   for (const MessageChange change : {MessageChange::edit, MessageChange::react, MessageChange::unreact}) {
     world.act<ChangeMessage>(owner, id, change, "text");
@@ -299,6 +301,20 @@ void live_through_files(World& world, const User& admin, const User& other) {
   world.act<DeleteFile>(admin, file);
 }
 
+void live_through_format_4(World& world, const User& admin, const User& member, const User& other) {
+  world.apply(RaiseFormat{});
+  const RoomId room(world.act<CreateRoom>(member, FoldedName{"d", "d"}).position.value());
+  world.act<ChangeMembers>(member, room, MemberChange::add, std::vector{other.id});
+  const FileId file(world.act<CreateFile>(member, FileLabel{"a"}).position.value());
+  const CommandResult sent =
+      world.act<SendMessage>(member, "", AccountId(), "", room, MessageId(), std::vector{file});
+  world.act<ChangeMessage>(member, sent.message.id, MessageChange::edit, "text");
+  Reader& reader = world.read();
+  EXPECT_TRUE(reader.file_usage({}) && reader.account_files({member.name}, {}));
+  world.act<DeleteAccountFiles>(admin, Origin{}, Whom{member.name}, FileId(), true);
+  world.sweep_all();
+}
+
 // Everything that people, nodes and time do to a state, and every query; small limits, so that each is met.
 Asker live_through_everything(World& world) {
   const User ada = world.create("ada");
@@ -308,6 +324,7 @@ Asker live_through_everything(World& world) {
   live_through_access(world, ada, eve);
   live_through_rooms(world, ada, eve);
   live_through_files(world, ada, eve);
+  live_through_format_4(world, ada, zoe, eve);
   for (int i = 0; i < 20; ++i) {
     const MessageId id = world.send(ada, bob);
     (void)world.mark(bob, {id});
@@ -360,6 +377,7 @@ const std::map<std::string, const char*> kFromTheBeginning = {
     {"SELECT id FROM account WHERE alive = 1 ORDER BY id LIMIT 1", "the oldest"},
     {"SELECT expires_ms FROM file WHERE uses = 0 ORDER BY expires_ms", "the next to go"},
     {"SELECT * FROM file WHERE uses = 0 ORDER BY expires_ms, id", "the same"},
+    {"SELECT * FROM task ORDER BY kind, subject", "the next one"},
     {"SELECT expires_ms FROM guess ORDER BY position", "the oldest"},
     {"DELETE FROM guess WHERE expires_ms <= ? AND position IN (SELECT position FROM guess ORDER BY position "
      "LIMIT ?)",

@@ -27,12 +27,17 @@ class RoomLife {
       return;
     }
     Place& room = rooms_[pick(rooms_.size())];
-    constexpr std::array kActs = {&RoomLife::say,    &RoomLife::say,        &RoomLife::change,
-                                  &RoomLife::change, &RoomLife::come_or_go, &RoomLife::add,
-                                  &RoomLife::mark,   &RoomLife::change,     &RoomLife::rename};
+    constexpr std::array kActs = {
+        &RoomLife::say, &RoomLife::say,  &RoomLife::change, &RoomLife::change, &RoomLife::come_or_go,
+        &RoomLife::add, &RoomLife::mark, &RoomLife::change, &RoomLife::rename, &RoomLife::delete_file};
     (this->*kActs.at(pick(kActs.size())))(user, room);
     if (pick(20) == 0) {
       EXPECT_TRUE(index_.follow(world_.read()));
+    }
+    if (!has_format_4_ && pick(100) == 0) {
+      has_format_4_ = true;
+      world_.apply(RaiseFormat{});
+      world_.sweep_all();
     }
     if (pick(100) == 0) {
       world_.crash_and_open();
@@ -69,6 +74,7 @@ class RoomLife {
     FileId file;
     Reactions reactions;
     bool is_pinned = false;
+    bool is_file_deleted = false;
     bool operator==(const Said&) const = default;
   };
   struct Chair {
@@ -142,6 +148,18 @@ class RoomLife {
                room.seats.contains(user.id))) {
       tell(room, room.said.emplace_back(now(), user.id, named.id, "@" + named.name,
                                         files.empty() ? FileId() : files.front()));
+    }
+  }
+  void delete_file(const testing::User& user, Place& room) {
+    const auto said = std::ranges::find_if(
+        room.said, [](const Said& one) { return !one.file.is_none() && !one.is_file_deleted; });
+    if (said == room.said.end() ||
+        !expect(world_.act<DeleteFile>(user, said->file), said->sender == user.id)) {
+      return;
+    }
+    said->is_file_deleted = true;
+    if (has_format_4_ && !said->body.empty()) {
+      tell(room, *said);
     }
   }
   void rename(const testing::User& user, Place&) {
@@ -253,7 +271,8 @@ class RoomLife {
     for (const Place& room : rooms_) {
       for (const Said& said : room.said) {
         const bool may_read = said.sender == user.id || (room.shows(said, user.id) && !said.body.empty());
-        EXPECT_EQ(reader.file(user.id, said.file).has_value(), may_read && !said.file.is_none());
+        EXPECT_EQ(reader.file(user.id, said.file).has_value(),
+                  may_read && !said.file.is_none() && !said.is_file_deleted);
       }
     }
   }
@@ -300,6 +319,7 @@ class RoomLife {
   std::vector<Place> rooms_;
   std::map<AccountId, std::vector<Position>> told_;
   Position decided_at_;
+  bool has_format_4_ = false;
 };
 
 TEST(ModelCheck, SeededLifeInRooms) {

@@ -2,6 +2,8 @@
 #include <gmock/gmock.h>
 #include <rapidcheck.h>
 
+#include <algorithm>
+#include <map>
 #include <random>
 
 #include "base/crc32c.h"
@@ -217,6 +219,10 @@ std::vector<Command> one_of_each() {
       SetFileLimits{key, {}, from, 0, {}, 7},
       SendMessage{key, who, "bob", {}, "", {}, {}, {FileId(7), FileId(6)}},
       LogOut{key, who, Origin{.format = StateFormat::files}},
+      RaiseFormat{StateFormat::fourth},
+      DeleteAccountFiles{key, who, from, {"bob", AccountId(9)}, FileId(6), false},
+      DeleteAccountFiles{key, {}, from, {"bob"}, {}, true},
+      LogOut{key, who, Origin{.format = StateFormat::fourth}},
   };
 }
 
@@ -230,14 +236,14 @@ TEST(Codec, ThereAndBack) {
 
 // A field that changed its place would come back all the same, and old logs would mean something else.
 TEST(Codec, BytesAndDigestsStayForEver) {
-  std::string before_files;
-  std::string of_files;
+  std::map<StateFormat, std::string> bytes;  // the first two formats have one checksum
   for (const Command& command : one_of_each()) {
-    (format_of(command) < StateFormat::files ? before_files : of_files) +=
+    bytes[std::max(format_of(command), StateFormat::teams)] +=
         encode(command) + std::to_string(content_digest(command));
   }
-  EXPECT_EQ(base::crc32c(before_files), 1418005679U);
-  EXPECT_EQ(base::crc32c(of_files), 3906621885U);
+  EXPECT_EQ(base::crc32c(bytes[StateFormat::teams]), 1418005679U);
+  EXPECT_EQ(base::crc32c(bytes[StateFormat::files]), 3906621885U);
+  EXPECT_EQ(base::crc32c(bytes[StateFormat::fourth]), 2805011704U);
 }
 
 TEST(Codec, WhatIsNotUnderstoodIsNotGuessed) {

@@ -126,8 +126,8 @@ TEST(Accounts, AWrongPasswordChangesAndDeletesNothing) {
 
 TEST(Accounts, ADeletedNameIsAnotherAccountWhenItComesBack) {
   Api api;
+  const User bob = api.create("bob");  // the admin
   const User alice = api.create("alice");
-  const User bob = api.create("bob");
   (void)api.send(bob, "alice", "for the first alice");
   v1::DeleteAccountRequest remove;
   remove.set_password(alice.password);

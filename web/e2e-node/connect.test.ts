@@ -13,7 +13,10 @@ import { RealCluster } from './cluster';
 
 let cluster: RealCluster;
 const ids = new RequestIds();
-beforeAll(async () => { cluster = await RealCluster.start(3); });
+beforeAll(async () => {
+  cluster = await RealCluster.start(3);
+  await signUp('gRPC, proto'); // The first account is the admin, and the last admin cannot be deleted.
+});
 afterAll(async () => { await cluster.stop(); });
 
 interface Clients {

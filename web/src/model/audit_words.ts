@@ -24,6 +24,7 @@ export function sentenceOf({ action, actor, subject, linkId }: AuditEntry): stri
     case Action.MADE_ADMIN: return `${who} made ${subject} an admin.`;
     case Action.DISABLED: return `${who} disabled the account of ${subject}.`;
     case Action.SET_FILE_LIMITS: return `${who} changed the limits for files.`;
+    case Action.DELETED_FILES: return `${who} deleted files of ${subject}.`;
     default: return `${who} did something that only a newer page can name.`;
   }
 }

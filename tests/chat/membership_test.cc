@@ -1,0 +1,275 @@
+// State format 4: a chat keeps an admin, a room keeps an owner, and nobody can use up another person's
+// limits.
+#include <gmock/gmock.h>
+
+#include <algorithm>
+#include <random>
+#include <string>
+#include <vector>
+
+#include "tests/chat/chat_world.h"
+#include "tests/chat/statement_listener.h"
+
+namespace parley::chat {
+namespace {
+
+class Membership : public ::testing::Test {
+ protected:
+  void TearDown() override { EXPECT_EQ(world_.machine().recount_some(100'000), Recount::agrees); }
+
+  RoomId create_room(const testing::User& user, bool by_invitation = true, bool hides_past = false) {
+    const std::string name = std::to_string(world_.position().value());
+    const CommandResult made =
+        world_.act<CreateRoom>(user, FoldedName{name, name}, "", by_invitation, hides_past);
+    EXPECT_EQ(made.verdict, Verdict::done);
+    return RoomId(made.position.value());
+  }
+  Verdict change(const testing::User& user, RoomId room, MemberChange how, const testing::User& other) {
+    return world_.act<ChangeMembers>(user, room, how, std::vector{other.id}).verdict;
+  }
+  RoomId create_team(const testing::User& owner, const std::vector<testing::User>& members) {
+    const RoomId room = create_room(owner);
+    for (const testing::User& member : members) {
+      EXPECT_EQ(change(owner, room, MemberChange::add, member), Verdict::done);
+    }
+    return room;
+  }
+  // As the operator.
+  Verdict set_standing(const testing::User& user, Standing standing) {
+    const Verdict verdict = world_.apply(SetStanding{world_.key(), {}, {}, {user.name}, standing}).verdict;
+    world_.sweep_all();
+    return verdict;
+  }
+  bool is_owner(const testing::User& user, RoomId room) {
+    return world_.read().room(user.id, room, {})->seat->is_owner;
+  }
+  Verdict pin(const testing::User& user, MessageId message) {
+    return world_.act<ChangeMessage>(user, message, MessageChange::pin).verdict;
+  }
+  Verdict say_and_pin(const testing::User& user, RoomId room) {
+    return pin(user, world_.say(user, room, "pin this").message.id);
+  }
+
+  testing::World world_;
+  testing::User admin_ = world_.create("admin");
+  testing::User ann_ = world_.create("ann");
+  testing::User bob_ = world_.create("bob");
+  testing::User cy_ = world_.create("cy");
+};
+
+TEST_F(Membership, TheLastAdminStaysWhileOtherAccountsExist) {
+  world_.apply(RaiseFormat{});
+  EXPECT_EQ(world_.erase_account(admin_).verdict, Verdict::last_admin);
+  EXPECT_EQ(set_standing(admin_, Standing::member), Verdict::last_admin);
+  EXPECT_EQ(set_standing(admin_, Standing::disabled), Verdict::last_admin);
+  set_standing(ann_, Standing::admin);
+  EXPECT_EQ(world_.erase_account(admin_).verdict, Verdict::done);
+  world_.erase_account(cy_);
+  set_standing(bob_, Standing::disabled);
+  EXPECT_EQ(world_.erase_account(ann_).verdict, Verdict::last_admin) << "a disabled account still exists";
+  set_standing(bob_, Standing::member);
+  world_.log_in(bob_);
+  world_.erase_account(bob_);
+  EXPECT_EQ(world_.erase_account(ann_).verdict, Verdict::done);
+  const testing::User next = world_.create("next");
+  EXPECT_EQ(world_.read().standing(next.id), Standing::admin);
+}
+
+TEST_F(Membership, TheLongestStandingEnabledMemberSucceedsADisabledOwner) {
+  const RoomId frozen_before = create_team(bob_, {cy_});
+  set_standing(bob_, Standing::disabled);
+  EXPECT_FALSE(is_owner(cy_, frozen_before));
+  world_.apply(RaiseFormat{});
+  world_.sweep_all();
+  EXPECT_TRUE(is_owner(cy_, frozen_before));
+
+  const std::vector rooms = {create_team(ann_, {bob_, cy_}), create_team(ann_, {cy_})};
+  set_standing(ann_, Standing::disabled);
+  EXPECT_TRUE(is_owner(cy_, rooms[0]) && is_owner(cy_, rooms[1]));
+  EXPECT_FALSE(is_owner(bob_, rooms[0]));
+  const auto& changed = std::get<RoomChanged>(world_.events.back()->what);
+  EXPECT_EQ(changed.change, MemberChange::make_owner);
+  EXPECT_EQ(changed.accounts, std::vector{cy_.id});
+  EXPECT_EQ(change(cy_, rooms[0], MemberChange::make_member, cy_), Verdict::last_owner);
+}
+
+TEST_F(Membership, ARoomOfDisabledMembersGoesToTheFirstWhoReturnsOrJoins) {
+  world_.apply(RaiseFormat{});
+  const RoomId closed = create_team(ann_, {bob_});
+  const RoomId open = create_room(ann_, false);
+  const RoomId archived = create_room(ann_, false);
+  world_.act<UpdateRoom>(ann_, archived, std::nullopt, std::nullopt, std::nullopt, true);
+  set_standing(bob_, Standing::disabled);
+  set_standing(ann_, Standing::disabled);
+  set_standing(bob_, Standing::member);
+  EXPECT_TRUE(is_owner(bob_, closed));
+  world_.act<JoinOrLeave>(cy_, open, true);
+  EXPECT_TRUE(is_owner(cy_, open));
+  EXPECT_EQ(world_.act<JoinOrLeave>(cy_, archived, true).verdict, Verdict::not_admin);
+}
+
+TEST_F(Membership, OneMemberCanAddAPersonOnlyToSoManyUnreadRooms) {
+  world_.apply(RaiseFormat{});
+  std::vector<RoomId> rooms;
+  rooms.reserve(kMaxPendingAdditions);
+  while (rooms.size() < kMaxPendingAdditions) {
+    rooms.push_back(create_team(ann_, {bob_}));
+  }
+  const auto add_to_new_room = [&](const testing::User& user) {
+    return change(user, create_room(user), MemberChange::add, bob_);
+  };
+  EXPECT_EQ(add_to_new_room(ann_), Verdict::too_many_additions);
+  EXPECT_EQ(add_to_new_room(cy_), Verdict::done);
+  world_.act<SetSeat>(bob_, rooms[0], MessageId());
+  world_.act<JoinOrLeave>(bob_, rooms[1], false);
+  EXPECT_EQ(add_to_new_room(ann_), Verdict::done);
+  EXPECT_EQ(add_to_new_room(ann_), Verdict::done);
+  EXPECT_EQ(add_to_new_room(ann_), Verdict::too_many_additions);
+}
+
+TEST_F(Membership, ManyMembersTogetherCannotFillAPersonsRooms) {
+  for (std::size_t i = 0; i < kMaxRoomsWhenAdded; ++i) {
+    create_team(ann_, {bob_});  // format 3 does not limit this
+  }
+  world_.apply(RaiseFormat{});
+  EXPECT_EQ(change(cy_, create_room(cy_), MemberChange::add, bob_), Verdict::too_many_additions);
+  EXPECT_EQ(change(admin_, create_room(admin_), MemberChange::add, bob_), Verdict::done);
+  EXPECT_EQ(world_.act<JoinOrLeave>(bob_, create_room(cy_, false), true).verdict, Verdict::done);
+}
+
+TEST_F(Membership, OnlyVisiblePinsCountUpToATotalLimit) {
+  const RoomId room = create_room(ann_, false, true);
+  for (std::size_t i = 0; i < base::kMaxPins; ++i) {
+    say_and_pin(ann_, room);
+  }
+  world_.act<JoinOrLeave>(bob_, room, true);
+  EXPECT_EQ(say_and_pin(bob_, room), Verdict::too_many_pins) << "format 3";
+  world_.apply(RaiseFormat{});
+  for (std::size_t pins = base::kMaxPins; pins < kMaxPinsIncludingHidden; pins += base::kMaxPins) {
+    for (std::size_t i = 0; i < base::kMaxPins; ++i) {
+      ASSERT_EQ(say_and_pin(bob_, room), Verdict::done);
+    }
+    EXPECT_EQ(say_and_pin(bob_, room), Verdict::too_many_pins);
+    world_.act<JoinOrLeave>(bob_, room, false);
+    world_.act<JoinOrLeave>(bob_, room, true);
+  }
+  EXPECT_EQ(say_and_pin(bob_, room), Verdict::too_many_hidden_pins);
+}
+
+TEST_F(Membership, APinnedDirectMessageCountsOnlyForThoseWhoStillHaveIt) {
+  world_.apply(RaiseFormat{});
+  for (std::size_t i = 0; i < base::kMaxPins; ++i) {
+    pin(ann_, world_.send(ann_, bob_));
+  }
+  world_.erase(bob_, {world_.ids(bob_).front()});
+  const MessageId message = world_.send(ann_, bob_);
+  EXPECT_EQ(pin(ann_, message), Verdict::too_many_pins);
+  EXPECT_EQ(pin(bob_, message), Verdict::done);
+}
+
+TEST(MembershipBudget, JoiningAndLeavingCostTheSameInALargeRoom) {
+  testing::StatementListener listener;
+  testing::World world;
+  const testing::User owner = world.create("owner");
+  const testing::User guest = world.create("guest");
+  world.apply(RaiseFormat{});
+  const RoomId room(world.act<CreateRoom>(owner, FoldedName{"r", "r"}).position.value());
+  const auto steps_of_a_visit = [&] {
+    EXPECT_TRUE(world.machine().commit());
+    listener.start();
+    world.act<JoinOrLeave>(guest, room, true);
+    world.act<JoinOrLeave>(guest, room, false);
+    listener.stop();
+    return listener.steps;
+  };
+  const std::int64_t in_a_small_room = steps_of_a_visit();
+  for (int i = 0; i < 300; ++i) {
+    world.act<JoinOrLeave>(world.create("member" + std::to_string(i)), room, true);
+  }
+  EXPECT_LT(steps_of_a_visit(), in_a_small_room + 300);
+  EXPECT_EQ(world.say(owner, room, "hello").verdict, Verdict::done);
+  EXPECT_EQ(world.events.back()->room->size(), 301U);
+}
+
+// Random commands, with the upgrade and crashes among them. Whatever the order, the sweeps must restore the
+// invariants of format 4.
+class RandomMembership : public Membership, public ::testing::WithParamInterface<std::uint64_t> {
+ protected:
+  std::size_t pick(std::size_t below) { return random_() % below; }
+
+  void step() {
+    testing::User& user = users_[pick(users_.size())];
+    const testing::User& other = users_[pick(users_.size())];
+    const RoomId room = rooms_[pick(rooms_.size())];
+    switch (pick(12)) {
+      case 0:
+      case 1:
+        world_.apply(SetStanding{
+            world_.key(), {}, {}, {user.name}, pick(2) == 0 ? Standing::disabled : Standing::member});
+        world_.log_in(user);
+        break;
+      case 2:
+        if (pick(4) == 0 && world_.erase_account(user).verdict == Verdict::done) {
+          user = world_.create(std::string(user.name));
+        }
+        break;
+      case 3:
+        world_.act<CreateFile>(user, FileLabel{"reserved", "", 1});
+        break;
+      case 4:
+        world_.apply(Sweep{});
+        break;
+      case 5:
+        if (pick(5) == 0) {
+          world_.crash_and_open();
+          world_.replay();
+        }
+        break;
+      case 6:
+      case 7:
+      case 8:
+        world_.act<JoinOrLeave>(user, room, pick(4) != 0);
+        break;
+      default:
+        change(user, room, static_cast<MemberChange>(1 + pick(4)), other);
+    }
+  }
+
+  void check_invariants() {
+    world_.sweep_all();
+    Reader& reader = world_.read();
+    const auto is_active = [&](AccountId account) {
+      return reader.profiles({account})->front().is_alive && reader.standing(account) != Standing::disabled;
+    };
+    for (const RoomId room : rooms_) {
+      auto members = reader.members(admin_.id, room, {})->items;
+      std::erase_if(members, [&](const MemberView& member) { return !is_active(member.account); });
+      EXPECT_TRUE(members.empty() || std::ranges::any_of(members, &MemberView::is_owner));
+    }
+    const auto usage = reader.file_usage({}).value();
+    for (const FileUsage& one : usage.items) {
+      EXPECT_TRUE(is_active(one.account)) << one.name << " still reserves space";
+    }
+  }
+
+  std::mt19937_64 random_{GetParam()};
+  std::vector<testing::User> users_ = {ann_, bob_, cy_, world_.create("di")};
+  std::vector<RoomId> rooms_ = {create_room(ann_, false), create_room(ann_, false), create_room(bob_, false)};
+};
+
+TEST_P(RandomMembership, KeepsOwnersAndFreesSpace) {
+  for (std::size_t steps = pick(200); steps > 0; --steps) {
+    step();
+  }
+  world_.apply(RaiseFormat{});
+  for (int round = 0; round < 20 && !HasFailure(); ++round) {
+    check_invariants();
+    for (int i = 0; i < 15; ++i) {
+      step();
+    }
+  }
+}
+INSTANTIATE_TEST_SUITE_P(Seeds, RandomMembership, ::testing::Range<std::uint64_t>(1, 9));
+
+}  // namespace
+}  // namespace parley::chat
