@@ -27,6 +27,11 @@ groups:
         for: 10m
         labels: {severity: warning}
         annotations: {summary: "{{ $labels.instance }} lacks files. Unless it is still fetching them, free its disk, or start the nodes that have them."}
+      - alert: ParleyFileDiskIsFull
+        expr: parley_file_disk_full == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations: {summary: "{{ $labels.instance }} has no free space for more files. Free space on the disk of its blobs folder."}
       - alert: ParleyDiskFills
         expr: parley_disk_full == 1 or parley_disk_free_bytes < 2^30
         for: 5m

@@ -1,6 +1,7 @@
 #include "blobs/finder.h"
 
 #include <algorithm>
+#include <iterator>
 #include <utility>
 
 namespace parley::blobs {
@@ -18,12 +19,20 @@ base::Error not_found(bool have_all_answered) {
 
 }  // namespace
 
-void Finder::find(const base::BlobHash& hash, Time::duration patience, Time deadline, Done done) {
+void Finder::find(const base::BlobHash& hash, Purpose purpose, Time::duration patience, Time deadline,
+                  Done done) {
   searches_[ports_.next_ask()] = {
-      .hash = hash, .patience = patience, .deadline = deadline, .done = std::move(done)};
+      .hash = hash, .purpose = purpose, .patience = patience, .deadline = deadline, .done = std::move(done)};
+}
+
+void Finder::probe_unresponsive_nodes() {
+  for (const base::NodeId node : unresponsive_) {
+    ports_.send(node, {ports_.next_ask(), Want{}});
+  }
 }
 
 void Finder::on_given(base::NodeId from, AskId ask, const Given& given) {
+  unresponsive_.erase(from);
   const auto found = searches_.find(ask);
   if (found == searches_.end()) {
     return;
@@ -53,7 +62,8 @@ bool Finder::go_on(AskId ask, Search& search) {
     return std::tuple(search.silent.contains(id), silent_at_[id], id);
   });
   for (const base::NodeId other : others) {
-    if (!search.without.contains(other) && ports_.send(other, {ask, Want{search.hash}})) {
+    const bool is_skipped = search.purpose == Purpose::round && unresponsive_.contains(other);
+    if (!is_skipped && !search.without.contains(other) && ports_.send(other, {ask, Want{search.hash}})) {
       search.asked = other;
       search.asked_at = now;
       return true;
@@ -70,6 +80,10 @@ void Finder::step() {
       ++under_way;
       ++at;
     } else {
+      if (search.purpose == Purpose::round && search.deadline <= ports_.now()) {
+        std::ranges::set_difference(search.silent, search.without,
+                                    std::inserter(unresponsive_, unresponsive_.end()));
+      }
       search.done(std::unexpected(not_found(std::ranges::includes(search.without, ports_.members().others))));
       at = searches_.erase(at);
     }

@@ -2,7 +2,9 @@
 // Owned by: the keeper; its thread.
 #pragma once
 
+#include <cstdint>
 #include <map>
+#include <set>
 #include <vector>
 
 #include "blobs/ports.h"
@@ -20,8 +22,15 @@ class Finder {
 
   Finder(Store& store, Ports& ports) : store_(store), ports_(ports) {}
 
+  // A round fetches many blobs in a row, so it cannot wait until each one's deadline for a node whose disk
+  // hangs. Searches for a round skip a node that has left an earlier search unanswered to its end.
+  enum class Purpose : std::uint8_t { read, round };
+
   // `patience`: with one node, before the next is asked too. `done` is not called from here.
-  void find(const base::BlobHash& hash, Time::duration patience, Time deadline, Done done);
+  void find(const base::BlobHash& hash, Purpose purpose, Time::duration patience, Time deadline, Done done);
+  // Sends each skipped node a request that needs no data. Any answer ends the skipping.
+  void probe_unresponsive_nodes();
+  void forget_unresponsive_nodes() { unresponsive_.clear(); }
   void on_given(base::NodeId from, AskId ask, const Given& given);
   void step();
   [[nodiscard]] bool is_idle() const { return searches_.empty(); }
@@ -29,6 +38,7 @@ class Finder {
  private:
   struct Search {
     base::BlobHash hash;
+    Purpose purpose = Purpose::read;
     Time::duration patience{};
     Time deadline;
     Done done;
@@ -45,6 +55,7 @@ class Finder {
   Ports& ports_;
   std::map<AskId, Search> searches_;        // oldest first
   std::map<base::NodeId, Time> silent_at_;  // who was so lately is asked last
+  std::set<base::NodeId> unresponsive_;
 };
 
 }  // namespace parley::blobs

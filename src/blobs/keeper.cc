@@ -8,6 +8,8 @@ namespace {
 
 constexpr std::chrono::milliseconds kTick{50};  // while anybody waits
 constexpr std::chrono::milliseconds kReadersPatience{500};
+constexpr std::chrono::seconds kPeerRoundsTime{10};  // a peer whose disk hangs delays readiness this long
+constexpr std::size_t kMaxFreshChecks = 64;
 
 }  // namespace
 
@@ -25,7 +27,7 @@ void Keeper::get(const base::BlobHash& hash, Time deadline, GetDone done) {
     return;
   }
   patrol_.notice();  // more may be missing
-  finder_.find(hash, kReadersPatience, deadline,
+  finder_.find(hash, Finder::Purpose::read, kReadersPatience, deadline,
                [done = std::move(done)](const base::Result<Finder::Found>& found) mutable {
                  done(found ? base::Result<base::Payload>(found->data) : std::unexpected(found.error()));
                });
@@ -35,14 +37,53 @@ void Keeper::survey(const Check& check, Time deadline, SurveyDone done) {
   surveys_[ports_.next_ask()] = {.check = check, .deadline = deadline, .done = std::move(done)};
 }
 
+void Keeper::begin_catch_up() {
+  surveys_.erase(std::exchange(catch_up_survey_, {}));
+  catch_up_.begin();
+}
+
+void Keeper::survey_peers_for_catch_up() {
+  catch_up_survey_ = ports_.next_ask();
+  surveys_[catch_up_survey_] = {
+      .check = {.is_fresh = true},
+      .deadline = ports_.now() + kPeerRoundsTime,
+      .done = [this](const base::Result<Reports>&) { catch_up_.on_peers_answered(); }};
+}
+
+bool Keeper::inspect_disk() {
+  patrol_.check_folder();
+  return store_.has_room();
+}
+
+Report Keeper::answer(base::NodeId from, AskId ask, const Check& check) {
+  if (!check.is_fresh) {
+    return patrol_.report(check);
+  }
+  auto known = std::ranges::find_if(
+      fresh_checks_, [&](const FreshCheck& earlier) { return earlier.from == from && earlier.ask == ask; });
+  if (known == fresh_checks_.end()) {
+    if (fresh_checks_.size() == kMaxFreshChecks) {
+      fresh_checks_.pop_front();
+    }
+    known = fresh_checks_.insert(fresh_checks_.end(), {from, ask, patrol_.request_round()});
+  }
+  Report report = patrol_.report_of(known->round);
+  report.is_catching_up = !report.is_finished && catch_up_.stay_behind_until(known->round);
+  return report;
+}
+
 bool Keeper::go_on(AskId ask, Survey& survey) {
   if (ports_.now() < survey.asks_at) {
     return false;
   }
   survey.asks_at = ports_.now() + kTick;
-  bool waits = !survey.reports[ports_.members().self].emplace(patrol_.report(survey.check)).is_finished;
+  const bool is_for_catch_up = ask == catch_up_survey_;
+  const base::NodeId self = ports_.members().self;
+  bool waits = !is_for_catch_up && !survey.reports[self].emplace(answer(self, ask, survey.check)).is_finished;
   for (const base::NodeId other : ports_.members().others) {
-    if (!survey.reports[other].value_or(Report()).is_finished && ports_.send(other, {ask, survey.check})) {
+    const std::optional<Report>& report = survey.reports[other];
+    const bool is_answered = report && (report->is_finished || (is_for_catch_up && report->is_catching_up));
+    if (!is_answered && ports_.send(other, {ask, survey.check})) {
       waits = true;
     }
   }
@@ -65,7 +106,7 @@ void Keeper::on_message(base::NodeId from, const Message& message) {
   } else if (const auto* const given = std::get_if<Given>(&message.what)) {
     finder_.on_given(from, ask, *given);
   } else if (const auto* const check = std::get_if<Check>(&message.what)) {
-    ports_.send(from, {ask, patrol_.report(*check)});
+    ports_.send(from, {ask, answer(from, ask, *check)});
   } else if (const auto survey = surveys_.find(ask); survey != surveys_.end()) {
     survey->second.reports[from] = std::get<Report>(message.what);
   } else {
@@ -77,6 +118,9 @@ Time Keeper::step() {
   spreader_.step();
   patrol_.step();
   finder_.step();
+  if (catch_up_.step()) {
+    survey_peers_for_catch_up();
+  }
   for (auto at = surveys_.begin(); at != surveys_.end();) {
     at = go_on(at->first, at->second) ? surveys_.erase(at) : std::next(at);
   }

@@ -3,10 +3,12 @@
 // calls back.
 #pragma once
 
+#include <deque>
 #include <map>
 #include <optional>
 #include <string>
 
+#include "blobs/catch_up.h"
 #include "blobs/patrol.h"
 #include "blobs/spreader.h"
 
@@ -24,6 +26,11 @@ class Keeper {
   // Asks all members until they have finished; at the deadline, how far they are.
   void survey(const Check& check, Time deadline, SurveyDone done);
   [[nodiscard]] Patrol& patrol() { return patrol_; }
+  // See CatchUp.
+  void begin_catch_up();
+  [[nodiscard]] bool is_behind() const { return catch_up_.is_behind(); }
+  // Looks for changes to the disk that no message announces. Returns whether there is space for more blobs.
+  [[nodiscard]] bool inspect_disk();
 
   void on_message(base::NodeId from, const Message& message);
   // After any other call, and at the time that it returns.
@@ -37,8 +44,16 @@ class Keeper {
     Reports reports;
     Time asks_at;
   };
+  // Surveys repeat their request until it is answered, and all repeats refer to the same round.
+  struct FreshCheck {
+    base::NodeId from;
+    AskId ask;
+    RoundNumber round;
+  };
 
   [[nodiscard]] base::Payload read(const base::BlobHash& hash);
+  [[nodiscard]] Report answer(base::NodeId from, AskId ask, const Check& check);
+  void survey_peers_for_catch_up();
   // Whether it is over.
   [[nodiscard]] bool go_on(AskId ask, Survey& survey);
 
@@ -47,7 +62,10 @@ class Keeper {
   Spreader spreader_{store_, ports_};
   Finder finder_{store_, ports_};
   Patrol patrol_{store_, finder_, ports_};
+  CatchUp catch_up_{patrol_};
   std::map<AskId, Survey> surveys_;
+  AskId catch_up_survey_;                // none unless the catch-up has asked the peers
+  std::deque<FreshCheck> fresh_checks_;  // the latest ones, oldest first
 };
 
 }  // namespace parley::blobs

@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <variant>
+#include <vector>
 
 #include "base/blob_hash.h"
 #include "base/ids.h"
@@ -36,17 +37,23 @@ struct Given {
   bool operator==(const Given&) const = default;
 };
 
-// Asks for a round, unless one was begun for this position or a later one.
+// Asks for a round (a scan of the whole store), unless one was begun for this position or a later one.
 struct Check {
   base::Position position;
   bool reads_all = false;  // otherwise it is enough that a blob is there
+  bool is_fresh = false;   // only a round that begins after this request first arrives will do
   bool operator==(const Check&) const = default;
 };
+inline constexpr std::size_t kMaxNotFound = 256;  // hashes in one Report
 struct Report {
   bool is_finished = false;
   std::uint64_t blobs = 0;
   std::uint64_t mended = 0;
   std::uint64_t lacking = 0;
+  // In the answer to a fresh check: the sender will not report ready until the round has finished.
+  bool is_catching_up = false;
+  // Of a finished round: lacking blobs that the sender asked the other nodes for, without success.
+  std::vector<base::BlobHash> not_found{};
   bool operator==(const Report&) const = default;
 };
 

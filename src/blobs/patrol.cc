@@ -53,6 +53,24 @@ Report Patrol::report(const Check& check) {
   return round_ ? round_->report : Report();
 }
 
+RoundNumber Patrol::request_round() {
+  rests_until_ = {};
+  return requested_ = begun_.next();
+}
+
+Report Patrol::report_of(RoundNumber round) const {
+  if (has_finished(round)) {
+    return listed_.report;
+  }
+  return round_ ? round_->report : Report();
+}
+
+void Patrol::check_folder() {
+  if (store_.detect_emptied_folder()) {
+    refills_folder_ = request_round();
+  }
+}
+
 std::uint64_t Patrol::lacking() const {
   if (!round_ || round_->next_shelf == 0) {
     return listed_.report.lacking;
@@ -65,7 +83,8 @@ std::uint64_t Patrol::lacking() const {
 
 Time Patrol::next_step_at() const {
   if (!round_) {
-    const bool is_awaited = listed_.wanted > listed_.done || read_.wanted > read_.done;
+    const bool is_awaited =
+        listed_.wanted > listed_.done || read_.wanted > read_.done || requested_ > finished_;
     return is_awaited || (is_due_ && is_hurried_)
                ? Time()
                : std::min(scrubs_at_, is_due_ ? rests_until_ : Time::max());
@@ -96,7 +115,13 @@ void Patrol::step() {
 }
 
 void Patrol::begin_round() {
-  round_ = Round{.listed_for = listed_.wanted,
+  begun_ = begun_.next();
+  if (is_hurried_) {
+    finder_.forget_unresponsive_nodes();  // one of them may have restarted
+  }
+  finder_.probe_unresponsive_nodes();
+  round_ = Round{.number = begun_,
+                 .listed_for = listed_.wanted,
                  .read_for = read_.wanted > read_.done ? read_.wanted : base::Position()};
   if (scrubs_at_ <= ports_.now()) {
     round_->scrubbed = scrubs_next_++ % base::kShelves;
@@ -118,6 +143,7 @@ void Patrol::on_named(const std::optional<base::NamedBlobs>& named) {
   while (round.next_shelf < named->next_shelf) {
     std::ranges::copy(store_.list(round.next_shelf++), std::back_inserter(there));
   }
+  check_folder();
   if (store_.claim(ports_.members().cluster_id)) {
     std::ranges::copy_if(there, std::back_inserter(round.surplus), [&named](const base::BlobHash& hash) {
       return !std::ranges::binary_search(named->blobs, hash, {}, &base::NamedBlob::hash);
@@ -150,15 +176,32 @@ void Patrol::work(Round& round) {
     }
   }
   if (!round.missing.empty() && (round.not_kept >= kMaxNotKept || !store_.has_room())) {
-    round.report.lacking += std::exchange(round.missing, {}).size();
+    round.report.lacking += round.missing.size();
+    std::ranges::copy(std::exchange(round.missing, {}), std::back_inserter(round.lacking));
+    round.is_refilling = false;  // a node with a full disk stays in service
   }
   for (; round.fetching < kFetchedAtOnce && !round.missing.empty(); ++round.fetching) {
-    finder_.find(take_one(round.missing), kFetchPatience, ports_.now() + kFetchTime,
-                 [&round](const base::Result<Finder::Found>& found) {
-                   --round.fetching;
-                   round.not_kept = found && !found->is_kept ? round.not_kept + 1 : 0;
-                   ++(found && found->is_kept ? round.report.mended : round.report.lacking);
-                 });
+    const base::BlobHash hash = take_one(round.missing);
+    finder_.find(
+        hash, Finder::Purpose::round, kFetchPatience, ports_.now() + kFetchTime,
+        [this, &round, hash](const base::Result<Finder::Found>& found) { on_fetched(round, hash, found); });
+  }
+}
+
+void Patrol::on_fetched(Round& round, const base::BlobHash& hash, const base::Result<Finder::Found>& found) {
+  --round.fetching;
+  round.not_kept = found && !found->is_kept ? round.not_kept + 1 : 0;
+  if (found && found->is_kept) {
+    ++round.report.mended;
+    if (round.number <= refills_folder_ || std::ranges::binary_search(backlog_, hash)) {
+      round.is_refilling = true;
+    }
+    return;
+  }
+  ++round.report.lacking;
+  round.lacking.push_back(hash);
+  if (!found && round.not_found.size() < kMaxNotFound) {
+    round.not_found.push_back(hash);
   }
 }
 
@@ -166,6 +209,10 @@ void Patrol::end_round(Round round) {
   store_.end_collecting();
   Report& report = round.report;
   report.is_finished = true;
+  report.not_found = std::move(round.not_found);
+  finished_ = round.number;
+  backlog_ = std::move(round.lacking);
+  std::ranges::sort(backlog_);
   if (report.lacking > 0 && listed_.report.lacking > 0) {  // once may be a file that was deleted meanwhile
     ports_.warn(std::to_string(report.lacking) +
                 " chunks of files are missing here, and cannot be fetched now");

@@ -149,8 +149,10 @@ bool Store::claim(const base::ClusterId& cluster_id) {
   if (!names || cluster_id.is_none()) {
     return false;
   }
-  if (!std::ranges::binary_search(*names, own) && files_.make_folder(folder_) &&
-      files_.create(folder_ + "/" + own)) {
+  if (std::ranges::binary_search(*names, own)) {
+    mark_ = own;
+  } else if (files_.make_folder(folder_) && files_.create(folder_ + "/" + own)) {
+    mark_ = own;
     std::ignore = files_.sync_folder(folder_);
   }
   const auto other = std::ranges::find_if(
@@ -161,6 +163,14 @@ bool Store::claim(const base::ClusterId& cluster_id) {
                folder_ + "/" + *other;
   }
   return other == names->end();
+}
+
+bool Store::detect_emptied_folder() {
+  if (mark_.empty() || files_.open(folder_ + "/" + mark_)) {
+    return false;
+  }
+  mark_.clear();
+  return true;
 }
 
 wal::DiskResult<void> Store::unclaim(const base::ClusterId& cluster_id) {

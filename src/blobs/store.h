@@ -45,6 +45,9 @@ class Store {
 
   // Marks the folder as this cluster's. False: it has another's blobs too, of which this state knows nothing.
   [[nodiscard]] bool claim(const base::ClusterId& cluster_id);
+  // Returns true once when the mark of claim() has disappeared: the folder was emptied, or its disk was
+  // swapped, while this process ran.
+  [[nodiscard]] bool detect_emptied_folder();
   // Before the same data go on under another id.
   [[nodiscard]] wal::DiskResult<void> unclaim(const base::ClusterId& cluster_id);
 
@@ -62,6 +65,7 @@ class Store {
   std::bitset<base::kShelves> durable_shelves_;
   std::optional<std::set<base::BlobHash>> spared_;
   std::set<base::BlobHash> damaged_;
+  std::string mark_;  // the name of the mark that claim() last saw in the folder; empty if it saw none
   std::string trouble_;
 };
 

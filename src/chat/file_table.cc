@@ -107,6 +107,11 @@ std::vector<base::NamedBlob> FileTable::blobs_on(unsigned shelf) {
       Blob{first}, Blob{last});
 }
 
+std::vector<FileId> FileTable::with_blob(const base::BlobHash& hash, std::size_t limit) {
+  return sql_.all<FileId>("SELECT DISTINCT file FROM chunk WHERE hash = ? LIMIT ?", blob_of(hash.bytes),
+                          limit);
+}
+
 bool FileTable::take_news() {
   return std::exchange(has_news_, false) &&
          sql_.first<int>("SELECT 1 FROM space WHERE account = ?", kWholeCluster);

@@ -53,6 +53,8 @@ class FileTable {
   void put_chunk(FileId file, ChunkNumber number, const base::NamedBlob& blob);
   [[nodiscard]] std::uint64_t written_bytes(const File& file);
   [[nodiscard]] std::vector<base::NamedBlob> blobs_on(unsigned shelf);
+  // May include deleted files that no sweep has removed yet.
+  [[nodiscard]] std::vector<FileId> with_blob(const base::BlobHash& hash, std::size_t limit);
   // Whether other blobs may be named than when this was last asked.
   [[nodiscard]] bool take_news();
 

@@ -49,6 +49,12 @@ struct FileSpace {
   std::uint64_t cluster_used_bytes = 0;
 };
 
+struct OwnedFile {
+  FileId id;
+  std::string name;
+  std::string owner_name;
+};
+
 struct FileView {
   File file;
   bool is_complete = false;

@@ -137,6 +137,9 @@ class Reader {
   [[nodiscard]] base::Result<Page<AccountFile>> account_files(const Whom& owner, const PageRequest& page);
   // As many shelves as make some thousands.
   [[nodiscard]] base::Result<base::NamedBlobs> blobs(unsigned first_shelf);
+  // Returns at most `limit` files that contain one of these blobs, in order of id. Checks no access rights.
+  [[nodiscard]] base::Result<std::vector<OwnedFile>> files_with_blobs(
+      const std::vector<base::BlobHash>& hashes, std::size_t limit);
 
   // Whether the caller may see these is for the service to say.
   [[nodiscard]] base::Result<Registration> registration();

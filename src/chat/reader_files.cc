@@ -1,3 +1,6 @@
+#include <algorithm>
+#include <set>
+
 #include "chat/names.h"
 #include "chat/reader_state.h"
 
@@ -159,6 +162,26 @@ base::Result<base::NamedBlobs> Reader::blobs(unsigned first_shelf) {
       std::ranges::copy(state_->store.files.blobs_on(named.next_shelf++), std::back_inserter(named.blobs));
     }
     return named;
+  });
+}
+
+base::Result<std::vector<OwnedFile>> Reader::files_with_blobs(const std::vector<base::BlobHash>& hashes,
+                                                              std::size_t limit) {
+  return state_->query([&]() -> base::Result<std::vector<OwnedFile>> {
+    Store& store = state_->store;
+    std::set<FileId> seen;
+    std::vector<OwnedFile> files;
+    for (auto hash = hashes.begin(); hash != hashes.end() && files.size() < limit; ++hash) {
+      for (const FileId id : store.files.with_blob(*hash, limit)) {
+        const auto row = files.size() < limit && seen.insert(id).second ? store.files.find(id) : std::nullopt;
+        if (row) {
+          const auto owner = store.accounts.find(row->owner);
+          files.push_back({id, row->file.label.name, owner ? owner->name : ""});
+        }
+      }
+    }
+    std::ranges::sort(files, {}, &OwnedFile::id);
+    return files;
   });
 }
 

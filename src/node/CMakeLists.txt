@@ -4,5 +4,6 @@ parley_library(parley_node
           in_memory_transport.cc intake.cc leadership_log.cc log_fetcher.cc node_folder.cc peer_codec.cc processes.cc raft_log.cc
           read_router.cc reader_pool.cc replay_plan.cc replica.cc space_keeper.cc space_watch.cc stamped_entry.cc status_board.cc watch_hub.cc watch_replay.cc
           write_router.cc batch_pace.cc backup_maker.cc own_cluster.cc restore.cc searcher.cc blob_thread.cc
+          blob_membership.cc blob_readiness.cc readiness.cc
   DEPENDS parley_base parley_raft parley_wal parley_chat parley_backup parley_blobs fmt::fmt)
 target_link_libraries(parley_node PRIVATE parley_proto spdlog::spdlog PkgConfig::sodium)

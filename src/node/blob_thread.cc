@@ -2,10 +2,12 @@
 
 #include <spdlog/spdlog.h>
 
+#include <algorithm>
 #include <tuple>
 #include <utility>
 
 #include "base/limits.h"
+#include "node/blob_membership.h"
 #include "node/thread_name.h"
 
 namespace parley::node {
@@ -15,6 +17,7 @@ constexpr std::size_t kMaxBlobPuts = 128;
 constexpr std::size_t kMaxBlobGets = 512;
 constexpr std::size_t kMaxBlobMessages = 4'096;  // one counts for each 4 KiB
 constexpr std::size_t kMaxBlobTasks = 2 * (kMaxBlobPuts + kMaxBlobGets + kMaxBlobMessages);
+constexpr std::chrono::seconds kInspectBlobDiskEvery{1};
 
 }  // namespace
 
@@ -45,8 +48,7 @@ void BlobThread::stop() {
 void BlobThread::run(const std::stop_token& stop) {
   name_this_thread("blobs");
   std::deque<Task> tasks;
-  for (blobs::Time next = blobs::Time::max(); !stop.stop_requested(); next = keeper_->step()) {
-    lacking_ = keeper_->patrol().lacking();
+  for (blobs::Time next = blobs::Time::max(); !stop.stop_requested(); next = step()) {
     if (tasks.empty()) {
       tasks = tasks_.pop_all_until(next);
     }
@@ -56,6 +58,27 @@ void BlobThread::run(const std::stop_token& stop) {
       tasks.pop_front();
     }
   }
+}
+
+blobs::Time BlobThread::step() {
+  if (readiness_.take_request()) {
+    keeper_->begin_catch_up();
+  }
+  const bool has_files = changed_at_ != 0;
+  if (has_files && inspects_disk_at_ <= now()) {
+    inspects_disk_at_ = now() + kInspectBlobDiskEvery;
+    is_disk_full_ = !keeper_->inspect_disk();
+  }
+  const blobs::Time next = keeper_->step();
+  lacking_ = keeper_->patrol().lacking();
+  readiness_.set_behind(keeper_->is_behind());
+  return has_files ? std::min(next, inspects_disk_at_) : next;
+}
+
+void BlobThread::describe(NodeStatus& status) const {
+  status.blob_state = readiness_.state(status.as_of.age_ms);
+  status.lacking_blobs = lacking_;
+  status.is_blob_disk_full = is_disk_full_;
 }
 
 void BlobThread::post(Task task) { std::ignore = tasks_.try_push(std::move(task)); }
@@ -88,7 +111,10 @@ void BlobThread::get(const base::BlobHash& hash, Deadline deadline, blobs::GetDo
 }
 
 void BlobThread::survey(base::Position read_for, Deadline deadline, blobs::SurveyDone done) {
-  const blobs::Check check{read_for.is_none() ? base::Position(changed_at_) : read_for, !read_for.is_none()};
+  // A fresh check carries a position for nodes of older releases, which ignore `is_fresh`.
+  const blobs::Check check = read_for.is_none()
+                                 ? blobs::Check{.position = base::Position(changed_at_), .is_fresh = true}
+                                 : blobs::Check{.position = read_for, .reads_all = true};
   if (check.position.is_none()) {
     done({});
     return;
@@ -107,7 +133,9 @@ void BlobThread::on_message(base::NodeId from, blobs::Message message) {
 }
 
 void BlobThread::on_changed(base::Position position) {
-  changed_at_ = position.value();
+  if (changed_at_.exchange(position.value()) == 0) {
+    readiness_.on_files_exist();
+  }
   if (!has_news_.exchange(true)) {
     post([this] {
       has_news_ = false;
@@ -125,21 +153,19 @@ void BlobThread::on_link_changed() {
   }
 }
 
+void BlobThread::on_status(const NodeStatus& status, std::optional<std::uint32_t> age_ms) {
+  if (readiness_.observe(status, age_ms)) {
+    post([] {});  // the step after each task takes the request
+  }
+}
+
 void BlobThread::hold(bool is_held) {
   post([this, is_held] { keeper_->patrol().hold(is_held); });
 }
 
 const blobs::Members& BlobThread::members() {
   if (!members_) {
-    const NodeStatus status = node_.status();
-    members_ = {.cluster_id = status.cluster_id, .self = status.self};
-    for (const PeerView& member : status.nodes) {
-      members_->others.insert(member.id);
-      if (member.is_voter) {
-        members_->voters.insert(member.id);
-      }
-    }
-    members_->others.erase(status.self);
+    members_ = blob_members_of(node_.status());
   }
   return *members_;
 }

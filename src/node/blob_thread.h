@@ -9,6 +9,7 @@
 
 #include "base/bounded_queue.h"
 #include "blobs/keeper.h"
+#include "node/blob_readiness.h"
 #include "node/peer_formats.h"
 #include "node/pending.h"
 #include "node/transport.h"
@@ -32,9 +33,12 @@ class BlobThread final : public BlobDesk, private blobs::Ports {
   void on_message(base::NodeId from, blobs::Message message);
   void on_changed(base::Position position);
   void on_link_changed();
+  // See BlobReadiness::observe.
+  void on_status(const NodeStatus& status, std::optional<std::uint32_t> age_ms);
   // Nothing is removed meanwhile.
   void hold(bool is_held);
-  [[nodiscard]] std::uint64_t lacking() const { return lacking_; }
+  // Fills in the fields about blobs. The caller has filled in `status.as_of`.
+  void describe(NodeStatus& status) const;
 
  private:
   using Task = std::move_only_function<void()>;
@@ -52,6 +56,8 @@ class BlobThread final : public BlobDesk, private blobs::Ports {
   // `begin(done)` runs on the thread, unless all places are taken.
   void post_call(const std::shared_ptr<Places>& places, auto done, auto begin);
   void run(const std::stop_token& stop);
+  // Returns when the next step is due.
+  [[nodiscard]] blobs::Time step();
 
   ChatNode& node_;
   Transport& transport_;
@@ -63,11 +69,14 @@ class BlobThread final : public BlobDesk, private blobs::Ports {
   std::atomic<bool> has_news_{false};
   std::atomic<bool> has_link_news_{false};
   std::atomic<std::uint64_t> lacking_{0};
+  std::atomic<bool> is_disk_full_{false};
+  BlobReadiness readiness_;
   base::BoundedQueue<Task> tasks_;
   // The thread's own.
   blobs::AskId last_ask_;
   std::optional<blobs::Members> members_;  // for one step
   blobs::Time warns_from_;
+  blobs::Time inspects_disk_at_;
   std::optional<blobs::Keeper> keeper_;
   std::jthread thread_;
 };

@@ -108,12 +108,19 @@ struct PeerView {
   std::optional<std::uint32_t> last_contact_ms;
   bool healthy = false;
   bool is_disk_full = false;  // as it has told the leader, or of this node itself
+  base::Incarnation incarnation;
 };
 struct LeaderChange {
   std::uint64_t term = 0;
   base::NodeId leader;
   std::int64_t at_unix_ms = 0;
   std::optional<std::uint32_t> gap_ms;
+};
+// Whether a node's copies of files allow it to report ready (docs/protocol.md, rule 22).
+enum class BlobState : std::uint8_t {
+  current,
+  unconfirmed,  // the node has not caught up with the leader lately, so it cannot know which files exist
+  catching_up,
 };
 struct NodeStatus {
   base::ClusterId cluster_id;
@@ -145,6 +152,10 @@ struct NodeStatus {
   std::string alarm;         // for people: what they have to look at, although it works; empty: nothing
   std::uint32_t differing_nodes = 0;  // have other data than they should, as of the last comparison
   std::uint64_t lacking_blobs = 0;    // that this node could not fetch when it last tried
+  BlobState blob_state = BlobState::current;
+  bool is_blob_disk_full = false;
+  // This node is a voter in its newest configuration, but does not know that its promotion is committed.
+  bool is_promotion_pending = false;
 };
 
 // A call that this node cannot answer from its own state, on its way to the leader.
@@ -180,7 +191,9 @@ class BlobDesk {
   virtual ~BlobDesk() = default;
   virtual void put(blobs::Blob blob, Deadline deadline, blobs::PutDone done) = 0;
   virtual void get(const base::BlobHash& hash, Deadline deadline, blobs::GetDone done) = 0;
-  // `read_for` none: only whether all that this node knows of are there; no reports if it knows of none.
+  // Has every member compare its blobs with the state. With a position in `read_for`, each member reads all
+  // its blobs, once for that position. Without one, each member lists its blobs anew; the result is then
+  // empty if this node knows of no files.
   virtual void survey(base::Position read_for, Deadline deadline, blobs::SurveyDone done) = 0;
 };
 

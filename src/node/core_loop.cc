@@ -483,6 +483,7 @@ void CoreLoop::tick() {
   }
   if (log_.core().configuration() != members_) {
     members_ = log_.core().configuration();
+    next_publish_ = now_;  // uploads must see the new voters before any later entry is applied
     admission_.set_members(members_);
     for (const Hello& hello : member_keeper_.taken_in()) {
       addresses_.heard(hello);

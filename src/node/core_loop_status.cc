@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "node/core_loop.h"
+#include "raft/membership.h"
 
 namespace parley::node {
 namespace {
@@ -12,6 +13,12 @@ constexpr std::chrono::milliseconds kHealthyWithin{1000};
 std::optional<std::uint32_t> elapsed_ms(SteadyTime since, SteadyTime now) {
   const auto elapsed = std::chrono::duration_cast<std::chrono::milliseconds>(now - since).count();
   return static_cast<std::uint32_t>(std::clamp<std::int64_t>(elapsed, 0, UINT32_MAX));
+}
+
+// A joint configuration still needs a majority of the outgoing voters, to which a new voter adds nothing.
+bool is_voter_in_every_quorum(const raft::Configuration& members, const raft::Member& member) {
+  return std::ranges::binary_search(members.voters, member) &&
+         (members.outgoing_voters.empty() || std::ranges::binary_search(members.outgoing_voters, member));
 }
 
 }  // namespace
@@ -55,6 +62,7 @@ bool CoreLoop::is_heard(base::NodeId id) const {
 
 PeerView CoreLoop::view_of(const raft::Member& member, bool is_voter, const raft::Status& status) const {
   PeerView view{.id = member.id, .is_voter = is_voter, .peer_address = addresses_.peer_address(member.id)};
+  view.incarnation = member.incarnation;
   view.is_leader = status.leader == member;
   view.is_disk_full = room_.is_full(log_.core(), member);
   if (const chat::NodeAddresses* logged = addresses_.find_logged(member.id)) {
@@ -105,6 +113,9 @@ NodeStatus CoreLoop::make_status() const {
   for (const raft::Member& member : raft_status.configuration.learners) {
     status.nodes.push_back(view_of(member, false, raft_status));
   }
+  status.is_promotion_pending =
+      raft::is_voter(raft_status.configuration, self_) &&
+      !is_voter_in_every_quorum(log_.core().configuration_at(raft_status.commit), self_);
   status.writable = status_.is_leader ? log_.status().can_commit
                                       : raft_status.leader && links_.contains(raft_status.leader->id);
   status.are_disks_full = room_.of_majority(log_.core()) >= Space::little;

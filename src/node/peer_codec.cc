@@ -516,6 +516,17 @@ StateReport get(const wire::StateReport& in) {
 
 // ---- the message ----
 
+void put(const blobs::Report& report, wire::BlobReport& out) {
+  out.set_is_finished(report.is_finished);
+  out.set_blobs(report.blobs);
+  out.set_mended(report.mended);
+  out.set_lacking(report.lacking);
+  out.set_is_catching_up(report.is_catching_up);
+  for (const base::BlobHash& hash : report.not_found) {
+    out.add_not_found(hash.bytes.data(), hash.bytes.size());
+  }
+}
+
 void put(const blobs::Message& message, wire::BlobMessage& out) {
   out.set_ask(message.ask.value());
   std::visit(Overloaded{[&](const blobs::Keep& m) {
@@ -528,13 +539,9 @@ void put(const blobs::Message& message, wire::BlobMessage& out) {
                         [&](const blobs::Check& m) {
                           out.mutable_check()->set_position(m.position.value());
                           out.mutable_check()->set_reads_all(m.reads_all);
+                          out.mutable_check()->set_is_fresh(m.is_fresh);
                         },
-                        [&](const blobs::Report& m) {
-                          out.mutable_report()->set_is_finished(m.is_finished);
-                          out.mutable_report()->set_blobs(m.blobs);
-                          out.mutable_report()->set_mended(m.mended);
-                          out.mutable_report()->set_lacking(m.lacking);
-                        }},
+                        [&](const blobs::Report& m) { put(m, *out.mutable_report()); }},
              message.what);
 }
 
@@ -543,6 +550,15 @@ base::BlobHash blob_hash_of(const std::string& in) {
   require(in.size() == hash.bytes.size(), "a hash of a wrong size");
   std::ranges::copy(in, hash.bytes.begin());
   return hash;
+}
+
+blobs::Report get(const wire::BlobReport& in) {
+  require(std::cmp_less_equal(in.not_found_size(), blobs::kMaxNotFound), "a report with too many hashes");
+  blobs::Report report{in.is_finished(), in.blobs(), in.mended(), in.lacking(), in.is_catching_up()};
+  for (const std::string& hash : in.not_found()) {
+    report.not_found.push_back(blob_hash_of(hash));
+  }
+  return report;
 }
 
 blobs::Message get(wire::BlobMessage& in) {
@@ -561,10 +577,10 @@ blobs::Message get(wire::BlobMessage& in) {
     case wire::BlobMessage::kGiven:
       return {ask, blobs::Given{base::Payload(std::move(*in.mutable_given()))}};
     case wire::BlobMessage::kCheck:
-      return {ask, blobs::Check{index_of(in.check().position()), in.check().reads_all()}};
+      return {ask,
+              blobs::Check{index_of(in.check().position()), in.check().reads_all(), in.check().is_fresh()}};
     case wire::BlobMessage::kReport:
-      return {ask, blobs::Report{in.report().is_finished(), in.report().blobs(), in.report().mended(),
-                                 in.report().lacking()}};
+      return {ask, get(in.report())};
     case wire::BlobMessage::WHAT_NOT_SET:
       break;
   }

@@ -163,6 +163,7 @@ class RunningReplica final : public Replica,
   void set_peers(std::vector<PeerAddresses> peers) override { transport_.set_peers(std::move(peers)); }
   void ask_nodes() override;
   void publish(NodeStatus status, std::int64_t wall_unix_ms, SteadyTime at) override {
+    blobs_.on_status(status, as_of().age_ms);
     board_.publish(std::move(status), wall_unix_ms, at);
   }
   [[nodiscard]] std::int64_t wall_unix_ms() override { return options_.wall_clock(); }
@@ -428,10 +429,10 @@ NodeStatus RunningReplica::status() const {
   status.log_writes = disk_.writes();
   status.log_write_us = disk_.write_us();
   status.disk_free_bytes = room_.free_bytes();
-  status.lacking_blobs = blobs_.lacking();
   status.acknowledged_writes = intake_.acknowledged_writes();
   status.as_of = as_of();
   status.as_of.position = base::Position(progress_.applied.load(std::memory_order_acquire));
+  blobs_.describe(status);
   return status;
 }
 

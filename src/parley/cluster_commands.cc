@@ -76,6 +76,7 @@ ExitCode remove(Session& session, const Typed& typed) {
 ExitCode replace(Session& session, const Typed& typed) {
   v1::ReplaceNodeRequest request;
   request.set_node_id(static_cast<std::uint32_t>(typed.id));
+  request.set_force(typed.force);
   return order<v1::ReplaceNodeResponse>(
       session, typed, fmt::format("replacing node {}", typed.id), request,
       [&typed](const v1::ReplaceNodeResponse&) {
@@ -285,17 +286,22 @@ void add_cluster_commands(Command& program) {
       add_command(cluster, "remove", "Takes a node out for good, and says what the rest can lose",
                   "parley cluster remove 3");
   removing.arguments = {node_id(typed, Arity::one, "Which node")};
-  removing.options = {{.name = "--force",
-                       .value = {},
-                       .about = "Also where the next failure would stop the cluster",
-                       .take = flag_into(typed->force)},
-                      data};
+  removing.options = {
+      {.name = "--force",
+       .value = {},
+       .about = "Removes it even if the next failure would stop the cluster, or files could be lost",
+       .take = flag_into(typed->force)},
+      data};
   removing.run = runs(remove, typed);
   Command& replacing =
       add_command(cluster, "replace", "Gives up a node whose data is lost; a new one may take its id",
                   "parley cluster replace 3");
   replacing.arguments = {node_id(typed, Arity::one, "Which node")};
-  replacing.options = {data};
+  replacing.options = {{.name = "--force",
+                        .value = {},
+                        .about = "Replaces it even if no other node has all files",
+                        .take = flag_into(typed->force)},
+                       data};
   replacing.run = runs(replace, typed);
   Command& handing_over =
       add_command(cluster, "transfer", "Has another node lead", "parley cluster transfer 2");

@@ -5,6 +5,8 @@
 #include <algorithm>
 #include <string_view>
 
+#include "parley/terminal_text.h"
+
 namespace parley::cli {
 namespace {
 
@@ -27,6 +29,24 @@ std::string_view words_for(v1::Likeness likeness) {
       return "no answer";
     default:
       return "?";
+  }
+}
+
+void add_lost_files(const v1::VerifyFilesResponse& answer, std::vector<std::string>& lines) {
+  if (answer.lost_files().empty()) {
+    return;
+  }
+  lines.emplace_back();
+  lines.emplace_back(
+      std::ranges::any_of(answer.nodes(), &v1::NodeFiles::silent)
+          ? "These files cannot be opened now. A node that did not answer may have them, so start it again."
+          : "No node has a good copy of these files. Uploading the same file again repairs it.");
+  for (const v1::LostFile& file : answer.lost_files()) {
+    lines.push_back(fmt::format("  file {} of {}: {}", file.file_id(), terminal_line(file.owner()),
+                                terminal_line(file.name())));
+  }
+  if (answer.more_lost_files()) {
+    lines.emplace_back("  This list is cut short: more files may be affected.");
   }
 }
 
@@ -53,6 +73,7 @@ std::vector<std::string> verdict_table(const v1::VerifyFilesResponse& answer) {
                                 node.silent() ? "-" : std::to_string(node.chunks()),
                                 node.silent() ? "no answer" : words));
   }
+  add_lost_files(answer, lines);
   return answer.nodes().empty() ? std::vector<std::string>() : lines;
 }
 

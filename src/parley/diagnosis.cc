@@ -88,6 +88,11 @@ Complaint of_disk(const NodeReport& node) {
 }
 
 Complaint of_files(const NodeReport& node) {
+  if (node.is_file_disk_full) {
+    return complain(
+        Health::wrong, "has no free space for more files",
+        "free space on the disk of its blobs folder, and wipe or remove no other node until then");
+  }
   return node.lacking_chunks == 0
              ? Complaint()
              : complain(Health::wrong, fmt::format("lacks about {:.0f} chunks of files", node.lacking_chunks),

@@ -18,6 +18,7 @@ struct NodeReport {
   bool is_disk_full = false;
   std::optional<double> free_bytes;
   double lacking_chunks = 0;
+  bool is_file_disk_full = false;
   std::optional<double> sync_s;              // the mean
   std::optional<double> clock_ahead_s;       // of this machine's, at the least
   std::optional<double> certificate_left_s;  // nothing: it has none

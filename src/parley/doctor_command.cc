@@ -47,6 +47,7 @@ std::optional<NodeReport> report_of(const base::Address& address, const std::str
                     .is_disk_full = metric("parley_disk_full") == 1,
                     .free_bytes = metric("parley_disk_free_bytes"),
                     .lacking_chunks = metric("parley_lacking_chunks").value_or(0),
+                    .is_file_disk_full = metric("parley_file_disk_full") == 1,
                     .is_certificate_refused = metric("parley_certificate_refused") == 1,
                     .certificate_problem = base::find_metric_label(metrics, "parley_certificate_problem"),
                     .takes_clear = metric("parley_tls_only") != 1};

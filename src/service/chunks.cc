@@ -1,5 +1,9 @@
 // WriteFile, ReadFile, VerifyFiles: where the state and the blobs meet.
+#include <algorithm>
+#include <vector>
+
 #include "blobs/store.h"
+#include "node/blob_membership.h"
 #include "service/fields.h"
 #include "service/formats.h"
 #include "service/handlers.h"
@@ -8,8 +12,10 @@ namespace parley::service {
 namespace {
 
 constexpr std::chrono::milliseconds kSurveyTime{1'500};
+constexpr std::size_t kMaxLostFiles = 1'000;  // in one answer
 
 using WriteFileCall = CallPtr<v1::WriteFileRequest, v1::WriteFileResponse>;
+using VerifyFilesCall = CallPtr<v1::VerifyFilesRequest, v1::VerifyFilesResponse>;
 
 chat::ChunkNumber chunk_of(const auto& request) {
   return request.preview() ? chat::ChunkNumber() : chat::chunk_at(request.offset_bytes());
@@ -34,20 +40,66 @@ void note_chunk(const WriteFileCall& call, const base::BlobHash& hash, bool is_s
   write_as_session(call, make, std::move(then));
 }
 
+void store_chunk(const WriteFileCall& call, const blobs::Blob& blob) {
+  auto on_noted = [call, blob,
+                   voters = node::voters_of(call->node().status())](const chat::CommandResult& result) {
+    if (node::voters_of(call->node().status()) == voters) {
+      answer_position(call)(result);
+    } else {
+      store_chunk(call, blob);
+    }
+  };
+  call->node().blobs().put(
+      blob, before_deadline(*call),
+      [call, hash = blob.hash, on_noted = std::move(on_noted)](const base::Result<void>& stored) mutable {
+        if (!refused_any(*call, stored)) {
+          note_chunk(call, hash, true, std::move(on_noted));
+        }
+      });
+}
+
 // Rule 20: named, stored, noted as stored.
 void write_chunk(const WriteFileCall& call) {
   const blobs::Blob blob = blobs::make_blob(call->request().data());
-  note_chunk(call, blob.hash, false, [call, blob](const chat::CommandResult&) {
-    call->node().blobs().put(blob, before_deadline(*call),
-                             [call, hash = blob.hash](const base::Result<void>& stored) {
-                               if (!refused_any(*call, stored)) {
-                                 note_chunk(call, hash, true, answer_position(call));
-                               }
-                             });
+  note_chunk(call, blob.hash, false, [call, blob](const chat::CommandResult&) { store_chunk(call, blob); });
+}
+
+// Answers the call, after adding the files that contain a chunk which some node has searched for in vain.
+void name_lost_files(const VerifyFilesCall& call, const blobs::Reports& reports) {
+  std::vector<base::BlobHash> lost;
+  for (const auto& [id, report] : reports) {
+    if (report) {
+      lost.insert(lost.end(), report->not_found.begin(), report->not_found.end());
+      if (report->not_found.size() == blobs::kMaxNotFound) {
+        call->response().set_more_lost_files(true);
+      }
+    }
+  }
+  if (lost.empty()) {
+    call->succeed();
+    return;
+  }
+  std::ranges::sort(lost);
+  lost.erase(std::ranges::unique(lost).begin(), lost.end());
+  read_as_anybody(call, false, [call, lost = std::move(lost)](chat::Reader& reader, const node::AsOf&) {
+    const auto files = reader.files_with_blobs(lost, kMaxLostFiles);
+    if (refused_any(*call, files)) {
+      return;
+    }
+    for (const chat::OwnedFile& file : *files) {
+      v1::LostFile& out = *call->response().add_lost_files();
+      out.set_file_id(file.id.value());
+      out.set_name(file.name);
+      out.set_owner(file.owner_name);
+    }
+    if (files->size() == kMaxLostFiles) {
+      call->response().set_more_lost_files(true);
+    }
+    call->succeed();
   });
 }
 
-void survey_files(const CallPtr<v1::VerifyFilesRequest, v1::VerifyFilesResponse>& call) {
+void survey_files(const VerifyFilesCall& call) {
   call->node().blobs().survey(
       base::Position(call->request().position()),
       std::min(before_deadline(*call), std::chrono::steady_clock::now() + kSurveyTime),
@@ -65,7 +117,7 @@ void survey_files(const CallPtr<v1::VerifyFilesRequest, v1::VerifyFilesResponse>
           out.set_mended(report.mended);
           out.set_lacking(report.lacking);
         }
-        call->succeed();
+        name_lost_files(call, *reports);
       });
 }
 

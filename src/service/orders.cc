@@ -5,11 +5,13 @@
 #include <chrono>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 
 #include "base/address.h"
 #include "base/listening.h"
+#include "node/blob_membership.h"
 #include "service/handlers.h"
 #include "service/order_refusals.h"
 
@@ -40,15 +42,57 @@ base::Error of_the_way(base::Error error) {
   return error;
 }
 
+// A node whose disk the cluster gives up by an order.
+struct Leaving {
+  base::NodeId id;
+  node::Departure departure = node::Departure::removal;
+};
+
 template <class Request, class Response>
 class Order : public std::enable_shared_from_this<Order<Request, Response>> {
  public:
   using Fill = std::function<void(const node::OrderOutcome&, Response&)>;
 
-  Order(CallPtr<Request, Response> call, node::ClusterOrder order, Fill fill)
-      : call_(std::move(call)), order_(std::move(order)), fill_(std::move(fill)) {}
+  Order(CallPtr<Request, Response> call, node::ClusterOrder order, Fill fill, std::optional<Leaving> leaving)
+      : call_(std::move(call)), order_(std::move(order)), fill_(std::move(fill)), leaving_(leaving) {}
 
   void begin() {
+    if (!leaving_) {
+      submit();
+      return;
+    }
+    const node::NodeStatus status = call_->node().status();
+    if (!status.is_leader) {
+      ask_leader();
+    } else if (std::ranges::count(status.nodes, leaving_->id, &node::PeerView::id) == 0) {
+      submit();  // the node answers that there is no such member
+    } else {
+      check_files();
+    }
+  }
+
+ private:
+  void check_files() {
+    const auto now = std::chrono::steady_clock::now();
+    call_->node().blobs().survey(
+        {}, now + (call_->deadline() - now) / 3,
+        [self = this->shared_from_this()](base::Result<blobs::Reports> reports) {
+          self->call_->post([self, reports = std::move(reports)] { self->on_file_reports(reports); });
+        });
+  }
+
+  void on_file_reports(const base::Result<blobs::Reports>& reports) {
+    const auto survive = reports ? node::check_files_survive(*reports, call_->node().status(), leaving_->id,
+                                                             leaving_->departure)
+                                 : std::unexpected(reports.error());
+    if (survive) {
+      submit();
+    } else {
+      call_->fail(survive.error());
+    }
+  }
+
+  void submit() {
     // Its caller hears what became of it only before its own deadline.
     const auto now = std::chrono::steady_clock::now();
     const node::Deadline in_time = now + (call_->deadline() - now) * 3 / 4;
@@ -58,7 +102,6 @@ class Order : public std::enable_shared_from_this<Order<Request, Response>> {
         });
   }
 
- private:
   void on_outcome(const node::OrderOutcome& outcome) {
     if (const auto* refused = std::get_if<node::OrderRefused>(&outcome)) {
       if (refused->why == node::OrderRefusal::not_leader) {
@@ -106,13 +149,18 @@ class Order : public std::enable_shared_from_this<Order<Request, Response>> {
   const CallPtr<Request, Response> call_;
   const node::ClusterOrder order_;
   const Fill fill_;
+  const std::optional<Leaving> leaving_;  // set if the order must not lose files
   bool came_to_lead_ = false;
 };
 
 template <class Request, class Response>
 void carry_out(const CallPtr<Request, Response>& call, node::ClusterOrder order,
-               typename Order<Request, Response>::Fill fill) {
-  std::make_shared<Order<Request, Response>>(call, std::move(order), std::move(fill))->begin();
+               typename Order<Request, Response>::Fill fill, std::optional<Leaving> leaving = std::nullopt) {
+  std::make_shared<Order<Request, Response>>(call, std::move(order), std::move(fill), leaving)->begin();
+}
+
+std::optional<Leaving> unless_forced(const auto& request, node::Departure departure) {
+  return request.force() ? std::nullopt : std::optional(Leaving{base::NodeId(request.node_id()), departure});
 }
 
 template <class Response>
@@ -167,26 +215,6 @@ void tell_rest(const node::NodeStatus& status, std::uint32_t removed, v1::Remove
   response.set_may_fail(alive > majority ? alive - majority : 0);
 }
 
-// A node votes before it has all files: the one that goes must not take their last copies along.
-base::Result<void> check_files_stay(const blobs::Reports& reports, const node::NodeStatus& status,
-                                    base::NodeId leaving) {
-  std::size_t voters = 0;
-  std::size_t whole = 0;
-  for (const node::PeerView& node : status.nodes) {
-    if (const auto told = reports.find(node.id);
-        told != reports.end() && node.is_voter && node.id != leaving) {
-      ++voters;
-      whole += told->second && told->second->is_finished && told->second->lacking == 0 ? 1U : 0U;
-    }
-  }
-  if (voters == 0 || 2 * whole > voters) {
-    return {};
-  }
-  return std::unexpected(base::refused(base::Code::failed_precondition, "FILES_NOT_COPIED",
-                                       "Too few of the other nodes have all files yet. `parley cluster "
-                                       "verify` waits until they have; or use --force."));
-}
-
 }  // namespace
 
 void add_node(const CallPtr<v1::AddNodeRequest, v1::AddNodeResponse>& call) {
@@ -212,33 +240,20 @@ void remove_node(const CallPtr<v1::RemoveNodeRequest, v1::RemoveNodeResponse>& c
   if (!check_id(*call, id)) {
     return;
   }
-  const auto remove = [call, id](const base::Result<blobs::Reports>& reports) {
-    if (const auto stay = reports ? check_files_stay(*reports, call->node().status(), base::NodeId(id))
-                                  : std::unexpected(reports.error());
-        !stay) {
-      call->fail(stay.error());
-      return;
-    }
-    carry_out(call, node::RemoveNode{base::NodeId(id), call->request().force()},
-              [call, id](const node::OrderOutcome& outcome, v1::RemoveNodeResponse& response) {
-                fill_position(outcome, response);
-                tell_rest(call->node().status(), id, response);
-              });
-  };
-  const node::NodeStatus status = call->node().status();
-  if (call->request().force() || !status.is_leader ||
-      std::ranges::count(status.nodes, base::NodeId(id), &node::PeerView::id) == 0) {
-    remove({});
-  } else {
-    const auto now = std::chrono::steady_clock::now();
-    call->node().blobs().survey({}, now + (call->deadline() - now) / 3, remove);
-  }
+  carry_out(
+      call, node::RemoveNode{base::NodeId(id), call->request().force()},
+      [call, id](const node::OrderOutcome& outcome, v1::RemoveNodeResponse& response) {
+        fill_position(outcome, response);
+        tell_rest(call->node().status(), id, response);
+      },
+      unless_forced(call->request(), node::Departure::removal));
 }
 
 void replace_node(const CallPtr<v1::ReplaceNodeRequest, v1::ReplaceNodeResponse>& call) {
   if (check_id(*call, call->request().node_id())) {
     carry_out(call, node::ReplaceNode{base::NodeId(call->request().node_id())},
-              fill_position<v1::ReplaceNodeResponse>);
+              fill_position<v1::ReplaceNodeResponse>,
+              unless_forced(call->request(), node::Departure::replacement));
   }
 }
 

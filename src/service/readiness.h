@@ -1,15 +1,10 @@
-// Readiness: whether a node can serve people now, as /readyz and gRPC's health say it. Owned by: nobody. Any
-// thread.
+// The service layer's name for node/readiness.h.
 #pragma once
 
-#include <string>
-#include <vector>
-
-#include "node/chat_node.h"
+#include "node/readiness.h"
 
 namespace parley::service {
 
-// For people. Empty: it is ready.
-[[nodiscard]] std::vector<std::string> why_not_ready(const node::NodeStatus& status);
+using node::why_not_ready;
 
 }  // namespace parley::service

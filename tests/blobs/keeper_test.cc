@@ -37,6 +37,35 @@ class Keepers : public ::testing::Test {
     return reports;
   }
 
+  std::vector<Blob> upload_many(int count) {
+    std::vector<Blob> blobs;
+    for (int i = 0; i < count; ++i) {
+      cluster_.upload(node(1), blobs.emplace_back(make_blob(std::to_string(i))), [](const auto&) {});
+    }
+    cluster_.run_for(20s);
+    return blobs;
+  }
+  bool has_all(std::size_t id, const std::vector<Blob>& blobs) {
+    return std::ranges::all_of(blobs, [&](const Blob& blob) { return node(id).has(blob); });
+  }
+  // Starts the node, calls `each_ms` until the node is ready, and returns false if that takes too long.
+  bool start_until_ready(std::size_t id, const std::function<void()>& each_ms = [] {}) {
+    node(id).start();
+    node(id).begin_catch_up();
+    for (const Time deadline = cluster_.now() + 60s; !node(id).is_ready() && cluster_.now() < deadline;) {
+      cluster_.run_for(1ms);
+      each_ms();
+    }
+    return node(id).is_ready();
+  }
+  void name_lost_blobs(int count) {
+    for (int i = 0; i < count; ++i) {
+      cluster_.state[make_blob("lost " + std::to_string(i)).hash].is_stored = true;
+    }
+    cluster_.tell_change();
+    cluster_.run_for(10s);
+  }
+
   SimulatedCluster cluster_{3, 1};
   const Blob blob_ = make_blob("a picture");
 };
@@ -157,6 +186,63 @@ TEST_F(Keepers, WhoLacksMuchRestsUntilANodeComes) {
   node(1).act([](Keeper& keeper) { keeper.patrol().hurry(); });
   cluster_.run_for(1s);
   EXPECT_TRUE(node(1).has(blob_));
+}
+
+TEST_F(Keepers, NodesWipedInTurnAreReadyOnlyWithAllBlobs) {
+  const std::vector<Blob> blobs = upload_many(100);
+  for (std::size_t id = 1; id <= 3; ++id) {
+    node(id).wipe();
+    ASSERT_TRUE(start_until_ready(id));
+    EXPECT_TRUE(has_all(id, blobs)) << "node " << id;
+  }
+}
+
+TEST_F(Keepers, LostBlobsTakeNoRunningNodeOutOfService) {
+  name_lost_blobs(10);
+  node(3).crash();
+  cluster_.run_for(10s);
+  int uploads = 0;
+  EXPECT_TRUE(start_until_ready(3, [&] {
+    if (++uploads % 20 == 0) {
+      cluster_.upload(node(2), make_blob(std::to_string(uploads)), [](const auto&) {});
+    }
+    EXPECT_TRUE(node(1).is_ready() && node(2).is_ready());
+  }));
+  EXPECT_EQ(survey(1).at(base::NodeId(3))->not_found.size(), 10U);
+}
+
+TEST_F(Keepers, ANodeWithAFullDiskBecomesReadyAndLeavesServiceToRefill) {
+  const std::vector<Blob> blobs = upload_many(100);
+  node(3).wipe();
+  node(3).disk->set_capacity_bytes(100'000);
+  ASSERT_TRUE(start_until_ready(3));
+  node(3).disk->set_capacity_bytes(UINT64_MAX);
+  for (int ms = 0; ms < 20'000 && !has_all(3, blobs); ++ms) {
+    const bool has_begun = std::ranges::any_of(blobs, [this](const Blob& blob) { return node(3).has(blob); });
+    ASSERT_NE(node(3).is_ready(), has_begun);
+    cluster_.run_for(1ms);
+  }
+  EXPECT_TRUE(has_all(3, blobs));
+}
+
+TEST_F(Keepers, AHangingPeerDelaysReadinessOnceAndNotForEachLostBlob) {
+  name_lost_blobs(40);
+  node(2).is_cut_off = true;
+  node(3).crash();
+  EXPECT_TRUE(start_until_ready(3));
+}
+
+// Otherwise an operator would see three ready nodes, and could wipe the only copies.
+TEST_F(Keepers, TheHolderOfTheOnlyCopiesIsNotReadyBeforeItsPeersNoticeThem) {
+  node(3).crash();
+  const std::vector<Blob> blobs = upload_many(100);
+  node(2).crash();
+  node(1).wipe();
+  ASSERT_TRUE(start_until_ready(1));
+  ASSERT_TRUE(start_until_ready(3));
+  ASSERT_TRUE(start_until_ready(2));
+  EXPECT_TRUE(!node(1).is_ready() || has_all(1, blobs));
+  EXPECT_TRUE(!node(3).is_ready() || has_all(3, blobs));
 }
 
 }  // namespace

@@ -60,6 +60,10 @@ void SimulatedNode::start() {
   }
 }
 
+void SimulatedNode::begin_catch_up() {
+  act([](Keeper& keeper) { keeper.begin_catch_up(); });
+}
+
 void SimulatedNode::crash() {
   keeper_.reset();
   disk->kill();
@@ -70,6 +74,7 @@ void SimulatedNode::crash() {
 
 void SimulatedNode::wipe() {
   keeper_.reset();
+  ++cluster_.wipes;
   disk = std::make_unique<sim::FaultyFileSystem>(cluster_.rng.next());
   std::ignore = wal::make_durable_folder(*disk, "data");
 }
@@ -137,13 +142,18 @@ void SimulatedCluster::upload(SimulatedNode& through, const Blob& blob,
   const std::uint64_t file = state.try_emplace(blob.hash, ++files).first->second.file;
   tell_change();
   through.act([&](Keeper& keeper) {
-    keeper.put(blob, now() + 9s, [this, hash = blob.hash, file, done](const base::Result<void>& end) {
-      if (end && state.contains(hash) && state[hash].file == file) {
-        state[hash].is_stored = true;
-        tell_change();
-      }
-      done(end);
-    });
+    keeper.put(blob, now() + 9s,
+               [this, hash = blob.hash, file, done, wipes_before = wipes](const base::Result<void>& end) {
+                 if (end && wipes != wipes_before) {  // the service would store the chunk again
+                   done(std::unexpected(base::Error{.code = base::Code::unavailable}));
+                   return;
+                 }
+                 if (end && state.contains(hash) && state[hash].file == file) {
+                   state[hash].is_stored = true;
+                   tell_change();
+                 }
+                 done(end);
+               });
   });
 }
 

@@ -23,6 +23,9 @@ class SimulatedNode final : private Ports {
   // `action(keeper)` and a step, unless it is down. Dies where its disk's power has failed.
   void act(const std::function<void(Keeper&)>& action);
   void start();
+  // As a real node does once it is in contact with the leader.
+  void begin_catch_up();
+  [[nodiscard]] bool is_ready() const { return keeper_ && !keeper_->is_behind(); }
   void crash();
   void wipe();
   void damage(const Blob& blob);
@@ -69,6 +72,7 @@ struct SimulatedCluster {
   std::deque<SimulatedNode> nodes;
   std::map<base::BlobHash, Named> state;
   std::uint64_t files = 0;
+  std::uint64_t wipes = 0;            // each makes a node a new member
   std::uint64_t trouble_percent = 0;  // of messages and reads are lost, and as many late
 };
 

@@ -37,6 +37,7 @@ class BlobLife {
       rng_.coin() ? harm(node, blob) : heal(node);
     }
     cluster_.run_for(rng_.between(0ms, 150ms));
+    std::erase_if(refilling_, has_recovered);
     std::ranges::for_each(blobs_, [this](const Blob& each) { expect_majority(each); });
   }
 
@@ -46,7 +47,7 @@ class BlobLife {
     std::ranges::for_each(cluster_.nodes, heal);
     cluster_.run_for(40s);
     for (SimulatedNode& node : cluster_.nodes) {
-      if (forgetful_.contains(&node)) {
+      if (rotten_.contains(&node)) {
         node.act([](Keeper& keeper) { std::ignore = keeper.patrol().report({base::Position(1), true}); });
       }
     }
@@ -76,20 +77,37 @@ class BlobLife {
         std::ranges::for_each(cluster_.nodes, heal);
         break;
       case 3:
-        if (2 * node.view.self.value() < cluster_.nodes.size()) {
-          forgetful_.insert(&node);
-          rng_.chance(30) ? node.wipe() : node.damage(blob);
-        }
+        lose_data(node, blob);
         break;
       default:
         node.disk->inject(static_cast<sim::DiskFault>(rng_.below(4)), rng_.below(10));
     }
   }
+  // Any node may be wiped, as long as only a minority has lost data at one time.
+  void lose_data(SimulatedNode& node, const Blob& blob) {
+    if (2 * (failed_nodes() + 1) >= std::ssize(cluster_.nodes)) {
+      return;
+    }
+    if (rng_.chance(75)) {
+      node.wipe();
+      refilling_.insert(&node);
+    } else {
+      node.damage(blob);
+      rotten_.insert(&node);
+    }
+  }
+  static bool has_recovered(SimulatedNode* node) {
+    bool lacks_nothing = false;
+    node->act([&](Keeper& keeper) { lacks_nothing = keeper.patrol().lacking() == 0; });
+    return node->is_ready() && lacks_nothing;
+  }
   static void heal(SimulatedNode& node) {
     node.is_cut_off = false;
     node.disk->clear_faults();
     node.start();
+    node.begin_catch_up();
   }
+  [[nodiscard]] std::ptrdiff_t failed_nodes() const { return std::ssize(refilling_) + std::ssize(rotten_); }
   [[nodiscard]] bool is_stored(const Blob& blob) const {
     return cluster_.state.contains(blob.hash) && cluster_.state.at(blob.hash).is_stored;
   }
@@ -97,16 +115,16 @@ class BlobLife {
     return std::ranges::count_if(cluster_.nodes, [&](const SimulatedNode& node) { return node.has(blob); });
   }
   void expect_majority(const Blob& blob) {
-    const auto count = std::ranges::count_if(cluster_.nodes, [&](const SimulatedNode& node) {
-      return forgetful_.contains(&node) || node.has(blob);
-    });
-    EXPECT_TRUE(!is_stored(blob) || 2 * count > std::ssize(cluster_.nodes)) << "stored on a minority";
+    const std::ptrdiff_t majority = std::ssize(cluster_.nodes) / 2 + 1;
+    EXPECT_TRUE(!is_stored(blob) || copies(blob) >= majority - failed_nodes())
+        << "only " << copies(blob) << " copies, with " << failed_nodes() << " failed nodes";
   }
 
   SimulatedCluster cluster_;
   sim::Rng rng_ = cluster_.rng.fork();
   std::vector<Blob> blobs_;
-  std::set<const SimulatedNode*> forgetful_;  // a minority, whose disks lose what they had
+  std::set<SimulatedNode*> refilling_;     // wiped, and not yet reporting that they have all blobs again
+  std::set<const SimulatedNode*> rotten_;  // with a damaged blob, which only reading it reveals
 };
 
 std::uint64_t setting(const char* name, std::uint64_t otherwise) {

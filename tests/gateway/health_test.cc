@@ -6,8 +6,8 @@
 
 #include "gateway/gateway.h"
 #include "gateway/metrics.h"
+#include "node/readiness.h"
 #include "parley/internal/v1/grpc_health.grpc.pb.h"
-#include "service/readiness.h"
 #include "tests/service/api.h"
 
 namespace parley::test {
@@ -35,16 +35,35 @@ TEST(Readiness, IsThatOfAVoter) {
   const TemporaryFolder folder;
   const LocalNode node(folder.path());
   node::NodeStatus status = node.status();
-  EXPECT_TRUE(service::why_not_ready(status).empty());
+  EXPECT_TRUE(node::why_not_ready(status).empty());
   status.nodes.front().is_voter = false;
-  EXPECT_EQ(service::why_not_ready(status).size(), 1U);
+  EXPECT_EQ(node::why_not_ready(status).size(), 1U);
   // Beside a lone voter it will not vote before there is a third.
   status.nodes.push_back({.id = base::NodeId(9)});
-  EXPECT_TRUE(service::why_not_ready(status).empty());
-  status.nodes.push_back({.id = base::NodeId(8)});
-  EXPECT_EQ(service::why_not_ready(status).size(), 1U);
+  EXPECT_TRUE(node::why_not_ready(status).empty());
+  status.nodes.push_back({.id = base::NodeId(8), .is_voter = false});
+  EXPECT_EQ(node::why_not_ready(status).size(), 1U) << "with a third node, both learners are about to vote";
+  status.nodes.back().is_voter = true;
+  EXPECT_EQ(node::why_not_ready(status).size(), 1U);
   status.nodes.clear();
-  EXPECT_EQ(service::why_not_ready(status).size(), 1U);
+  EXPECT_EQ(node::why_not_ready(status).size(), 1U);
+}
+
+TEST(Readiness, WaitsForACommittedPromotionAndForFiles) {
+  const TemporaryFolder folder;
+  const LocalNode node(folder.path());
+  node::NodeStatus status = node.status();
+  status.is_promotion_pending = true;
+  EXPECT_EQ(node::why_not_ready(status).size(), 1U);
+  status.is_promotion_pending = false;
+  for (const node::BlobState state : {node::BlobState::unconfirmed, node::BlobState::catching_up}) {
+    status.blob_state = state;
+    EXPECT_EQ(node::why_not_ready(status).size(), 1U);
+  }
+  status.blob_state = node::BlobState::current;
+  status.lacking_blobs = 1;
+  status.is_blob_disk_full = true;
+  EXPECT_TRUE(node::why_not_ready(status).empty());
 }
 
 TEST(Health, FollowsTheReadinessOfTheNode) {

@@ -137,6 +137,8 @@ std::vector<PeerMessage> one_of_each() {
       blobs::Message{blobs::AskId(9), blobs::Given{base::Payload("blob")}},
       blobs::Message{blobs::AskId(9), blobs::Check{base::Position(4), true}},
       blobs::Message{blobs::AskId(9), blobs::Report{true, 3, 2, 1}},
+      blobs::Message{blobs::AskId(9), blobs::Check{.is_fresh = true}},
+      blobs::Message{blobs::AskId(9), blobs::Report{.is_catching_up = true, .not_found = {{{3}}, {{4}}}}},
       Removal{Removal::Word::i_have, raft::Index(7), raft::Term(3)},
       StateReport{.state = {.position = base::Position(40), .kept = {1, ~0ULL}, .counted = {1, 7}},
                   .asks = true},

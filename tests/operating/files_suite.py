@@ -195,7 +195,8 @@ class Files(Team):
         self.assertTrue(self.blobs(2)[last].read_bytes() == content[-CHUNK:])
         for node in self.nodes.ids:
             flip(self.blobs(node)[last])
-        self.assertIn("1 LACKING", self.parley("cluster", "verify", "--data", "n1", code=1))
+        self.assertRegex(self.parley("cluster", "verify", "--data", "n1", code=1),
+                         f"(?s)1 LACKING.*No node has a good copy[^\n]*\n  file {whole} of ann: a.bin\n(?! )")
         self.assertIn("lacks about 1 chunks", self.parley("cluster", "doctor", "--data", "n1", code=1))
         self.assertIn("1 of their 3 chunks missing", self.parley("cluster", "backup", "b", "--data", "n1", code=1))
         self.assertIn("No node has a good copy", self.by("bob", "get", whole, code=1))
@@ -253,6 +254,8 @@ class Files(Team):
         self.assertIn("no room", self.shell("echo late | ann send bob --file -", 1))
         self.by("ann", "send", "bob", "still here")
         self.assertEqual((self.get(file)[2], self.nodes.is_ready(1)), (b"early", True))
+        wait_until(lambda: "no free space for more files" in self.command(
+            "sh", "-c", f"! {BUILD}/parley cluster doctor --data n1", code=None), "doctor reports the full disk")
         self.by("ann", "delete-file", self.rows("ann", "files", "--mine")[0]["id"])
         self.all_keep(hashes_of(b"early"))
         self.send(b"late")

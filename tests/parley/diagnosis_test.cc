@@ -39,6 +39,7 @@ TEST(Diagnosis, NamesEachAilmentWithItsNode) {
   EXPECT_EQ(ailments({.is_disk_full = true, .free_bytes = 5 << 20}), "disk! node 3 has 5 MiB free");
   EXPECT_EQ(ailments({.sync_s = 0.2}), "disk: node 3 takes 200 ms for a write");
   EXPECT_EQ(ailments({.lacking_chunks = 40}), "files! node 3 lacks about 40 chunks of files");
+  EXPECT_EQ(ailments({.is_file_disk_full = true}), "files! node 3 has no free space for more files");
   EXPECT_EQ(ailments({.clock_ahead_s = -60}), "clock: node 3 is 60 s behind this machine");
   EXPECT_EQ(ailments({.certificate_left_s = -1}), "certificates! node 3 shows one that has expired");
   EXPECT_EQ(ailments({.takes_clear = true}), "certificates: node 3 speaks in clear with other machines");

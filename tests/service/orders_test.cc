@@ -253,5 +253,26 @@ TEST_F(Orders, NoNodeGoesWithFilesThatTheOthersLack) {
   EXPECT_EQ(remove(false, whole), "ok");
 }
 
+TEST_F(Orders, ReplaceNeedsAnotherNodeWithAllFiles) {
+  const auto replace = [this](std::optional<blobs::Report> second, bool force = false) {
+    api_.node.adjust_status([](node::NodeStatus& status) {
+      status.nodes = {{.id = base::NodeId(1)}, {.id = base::NodeId(2)}, {.id = base::NodeId(3)}};
+    });
+    api_.node.blobs().reports = {
+        {base::NodeId(1), blobs::Report{.is_finished = true, .blobs = 9, .lacking = 2}},
+        {base::NodeId(2), std::move(second)},
+        {base::NodeId(3), {}}};
+    auto request = request_for<v1::ReplaceNodeRequest>(3);
+    request.set_force(force);
+    const auto answer = order<v1::ReplaceNodeResponse>(*api_.service, request);
+    return answer ? "ok" : answer.error().message;
+  };
+  EXPECT_THAT(replace({}), HasSubstr("node 1 lacks 2 of 9 chunks; node 2 did not answer"));
+  EXPECT_THAT(replace(blobs::Report()), HasSubstr("node 2 is still checking"));
+  EXPECT_TRUE(taken_.empty());
+  EXPECT_EQ(replace(blobs::Report{.is_finished = true}), "ok");
+  EXPECT_EQ(replace({}, true), "ok");
+}
+
 }  // namespace
 }  // namespace parley::test

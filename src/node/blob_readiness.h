@@ -1,0 +1,43 @@
+// BlobReadiness decides when a node must catch up with blobs (docs/protocol.md, rule 22): after it starts,
+// after it was out of contact with the leader, and after it becomes a voter. It connects the core thread,
+// which sees those events, with the blob thread, which does the work. Any thread may call it.
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <mutex>
+#include <optional>
+
+#include "node/chat_node.h"
+
+namespace parley::node {
+
+// A node whose state is older than this may have missed uploads. The limit is longer than an election, so a
+// failover takes no node out of service, and shorter than the time after which a silent voter is demoted.
+inline constexpr std::chrono::milliseconds kLongestAbsence{5'000};
+
+class BlobReadiness {
+ public:
+  // The state has, or once had, a file. Until this is called there is nothing to catch up with.
+  void on_files_exist();
+  // The core thread calls this before it publishes `status`. `age_ms` is the age of this node's state, as in
+  // AsOf. Returns true if the blob thread must be woken to call take_request().
+  [[nodiscard]] bool observe(const NodeStatus& status, std::optional<std::uint32_t> age_ms);
+
+  // Returns true if the blob thread must begin a catch-up now.
+  [[nodiscard]] bool take_request();
+  // The blob thread calls this after each step, with blobs::Keeper::is_behind().
+  void set_behind(bool is_behind);
+
+  [[nodiscard]] BlobState state(std::optional<std::uint32_t> age_ms) const;
+
+ private:
+  mutable std::mutex mutex_;
+  bool has_files_ = false;
+  bool was_absent_ = true;
+  bool was_voter_ = false;
+  bool is_requested_ = false;
+  bool is_behind_ = false;
+};
+
+}  // namespace parley::node
