@@ -337,7 +337,11 @@ DiskResult<std::vector<std::string>> FaultyFileSystem::list(const std::string& p
   const std::scoped_lock lock(mutex_);
   if (const auto error = begin_operation()) return failed("list", path, *error);
   std::vector<std::string> names;
-  for (const auto& [name, inode] : cached_names_) {
+  // All names in a folder begin with its path, except those in the current folder.
+  const std::string prefix = path == folder_of("") ? "" : path;
+  for (auto at = cached_names_.lower_bound(prefix);
+       at != cached_names_.end() && at->first.starts_with(prefix); ++at) {
+    const std::string& name = at->first;
     if (folder_of(name) == path) names.push_back(name.substr(name.find_last_of('/') + 1));
   }
   return names;

@@ -26,7 +26,7 @@ ALLOWED = {
     "service": {"base", "raft", "wal", "chat", "blobs", "node"},
     "gateway": {"base", "raft", "wal", "chat", "node", "service", "tls"},
     "client": {"base", "tls"},
-    "sim": {"base", "raft", "wal", "chat", "node"},
+    "sim": {"base", "raft", "wal", "chat", "blobs", "node"},
     "parleyd": {"base", "raft", "wal", "chat", "backup", "blobs", "node", "service", "gateway", "tls"},
     "load": {"base", "client", "tls"},
     "parley": {"base", "backup", "client", "load", "tls"},

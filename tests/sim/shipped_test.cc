@@ -44,7 +44,8 @@ TEST(Shipped, KeepsWhatItPromises) {
     std::vector<std::string_view> kinds = ShippedNemesis::kinds(nodes);
     kinds.insert(kinds.end(), {"log_compacted", "snapshot_taken", "members_joint", "died_writing_log",
                                "died_compacting_log", "died_committing_state", "died_taking_snapshot",
-                               "died_installing_snapshot"});
+                               "died_installing_snapshot", "chunk_acknowledged", "chunk_copied_before_ready",
+                               "wiped_with_files"});
     kinds = left_of(kinds, total.faults);
     while (kDemandsEveryFault && !kinds.empty() && seeds.last < 4 * kSeeds && !HasFailure()) {
       seeds.first = std::exchange(seeds.last, seeds.last + kSeeds / 12) + 1;
@@ -119,7 +120,7 @@ INSTANTIATE_TEST_SUITE_P(Bugs, ShippedPlanted,
                          testing::Values(ShippedPlant::lying_disk, ShippedPlant::persisted_early,
                                          ShippedPlant::stale_read, ShippedPlant::retry_as_new,
                                          ShippedPlant::skip_entry, ShippedPlant::deaf_after_restart,
-                                         ShippedPlant::endless_queue),
+                                         ShippedPlant::endless_queue, ShippedPlant::ready_without_files),
                          [](const auto& plant) { return std::string(name(plant.param)); });
 
 }  // namespace

@@ -58,6 +58,13 @@ void ShippedCluster::start() {
   people->start();
 }
 
+void ShippedCluster::observe_status(ShippedNode::StatusObserver observer) {
+  status_observer_ = std::move(observer);
+  for (const auto& node : nodes) {
+    node->observe_status(status_observer_);
+  }
+}
+
 ShippedNode& ShippedCluster::add_node() {
   ShippedWorld around = world;
   around.listed.clear();
@@ -66,6 +73,7 @@ ShippedNode& ShippedCluster::add_node() {
   }
   nodes.push_back(std::make_unique<ShippedNode>(
       std::move(around), base::NodeId(static_cast<std::uint32_t>(nodes.size() + 1)), rng.fork()));
+  nodes.back()->observe_status(status_observer_);
   people->ask_also(*nodes.back());
   return *nodes.back();
 }

@@ -29,6 +29,8 @@ class ShippedCluster {
 
   // Nodes at slightly different times, and the people with them.
   void start();
+  // Applies to the present nodes and to those added later.
+  void observe_status(ShippedNode::StatusObserver observer);
   // One more, that is to join.
   ShippedNode& add_node();
   // False: not in time, or something is wrong.
@@ -50,6 +52,9 @@ class ShippedCluster {
   ShippedWorld world;
   std::vector<std::unique_ptr<ShippedNode>> nodes;
   std::unique_ptr<People> people;
+
+ private:
+  ShippedNode::StatusObserver status_observer_;
 };
 
 }  // namespace parley::sim

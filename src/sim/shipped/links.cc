@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <array>
 #include <charconv>
 #include <iterator>
 #include <utility>
@@ -138,7 +139,8 @@ bool Links::connect(const Pair& pair) {
           .connection = link.connection + 1,
           .from = speaker_of(from.hello),
           .to = speaker_of(to->second.hello),
-          .last_arrival = scheduler_.now()};
+          .last_arrival = scheduler_.now(),
+          .repaired_at = scheduler_.now()};
   from.handler->on_link_up(link.to);
   return true;
 }
@@ -268,14 +270,33 @@ void Links::reset(base::NodeId one, base::NodeId other) {
   }
 }
 
+void Links::freeze(base::NodeId id, bool is_frozen) {
+  End& end = ends_.at(id);
+  end.is_frozen = is_frozen;
+  end.thawed_at = scheduler_.now();
+}
+
+bool Links::is_undisturbed_since(base::NodeId one, base::NodeId other, Time since) const {
+  return std::ranges::all_of(std::array{Pair{one, other}, Pair{other, one}}, [&](const Pair& pair) {
+    const auto link = links_.find(pair);
+    const auto end = ends_.find(pair.first);
+    return link != links_.end() && link->second.is_up && link->second.repaired_at < since &&
+           end != ends_.end() && !end->second.is_frozen && end->second.thawed_at < since &&
+           !cuts_.contains(pair) && !quality_.contains(pair);
+  });
+}
+
 void Links::mend_all() {
-  cuts_.clear();
-  quality_.clear();
   for (auto& [pair, link] : links_) {
+    if (cuts_.contains(pair) || quality_.contains(pair)) {
+      link.repaired_at = scheduler_.now();
+    }
     if (!link.held.empty()) {
       scheduler_.after(Duration(0), [this, pair] { release(pair); });
     }
   }
+  cuts_.clear();
+  quality_.clear();
 }
 
 // Before anything that is still under way.

@@ -30,7 +30,7 @@ class Links {
   void set_hello(const node::Hello& hello);
   void set_peers(base::NodeId of, const std::vector<node::PeerAddresses>& peers);
   // It neither dials nor answers; what it has open stays so.
-  void freeze(base::NodeId id, bool is_frozen) { ends_.at(id).is_frozen = is_frozen; }
+  void freeze(base::NodeId id, bool is_frozen);
 
   [[nodiscard]] bool send(base::NodeId from, base::NodeId to, node::PeerMessage message);
   void flush(base::NodeId from);
@@ -56,6 +56,9 @@ class Links {
   void set_news_spread(Duration spread) { news_spread_ = spread; }
   void mend_all();
 
+  // Whether both directions have been connected and free of faults, with neither node frozen, since `since`.
+  [[nodiscard]] bool is_undisturbed_since(base::NodeId one, base::NodeId other, Time since) const;
+
  private:
   using Pair = std::pair<base::NodeId, base::NodeId>;  // from, to
   using Messages = std::vector<node::PeerMessage>;
@@ -64,6 +67,7 @@ class Links {
     node::PeerHandler* handler = nullptr;
     std::uint64_t life = 0;
     bool is_frozen = false;
+    Time thawed_at{0};
     std::map<base::NodeId, bool> peers{};  // that it dials; does it know their ids?
   };
   struct Link {
@@ -72,6 +76,7 @@ class Links {
     node::Speaker from;
     node::Speaker to;
     Time last_arrival{0};
+    Time repaired_at{0};  // when it last connected, or when its last fault ended
     Messages unsent;
     std::deque<Messages> held;  // by a cut
   };

@@ -7,6 +7,8 @@
 #include <utility>
 
 #include "base/ensure.h"
+#include "base/hex.h"
+#include "node/readiness.h"
 #include "raft/membership.h"
 #include "sim/shipped/node_life.h"
 
@@ -253,6 +255,29 @@ void ShippedNode::change_cluster(const node::ClusterOrder& order, Duration limit
   }
 }
 
+void ShippedNode::put_blob(const blobs::Blob& blob, Duration limit, blobs::PutDone done) {
+  if (life_) {
+    life_->blobs().put(blob, limit, std::move(done));
+  }
+}
+
+void ShippedNode::survey_blobs(Duration limit, blobs::SurveyDone done) {
+  if (life_) {
+    life_->blobs().survey(limit, std::move(done));
+  }
+}
+
+bool ShippedNode::is_ready() const {
+  return life_ && !life_->is_frozen() && !is_doomed() && node::why_not_ready(full_status()).empty();
+}
+
+bool ShippedNode::holds(const blobs::Blob& blob) const {
+  const std::string name = base::to_hex(std::string(blob.hash.bytes.begin(), blob.hash.bytes.end()));
+  const std::string path = fmt::format("{}/{}/{}/{}", folder_, blobs::kFolder, name.substr(0, 2), name);
+  return disk_->has_file(path) && disk_->content(path) == blob.data.view();
+}
+
+node::NodeStatus ShippedNode::full_status() const { return life_->full_status(); }
 const node::NodeStatus& ShippedNode::status() const { return life_->status(); }
 const raft::Member& ShippedNode::member() const { return life_->member(); }
 raft::Index ShippedNode::log_end() const { return life_->loop().core().last_index(); }

@@ -6,6 +6,7 @@
 #include <chrono>
 #include <cstdint>
 #include <expected>
+#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
@@ -70,13 +71,26 @@ class ShippedNode {
   void write(const chat::Command& command, Duration limit, node::WriteCallback done);
   void read(Duration limit, node::ReadCallback done);
   void change_cluster(const node::ClusterOrder& order, Duration limit, node::OrderCallback done);
+  void put_blob(const blobs::Blob& blob, Duration limit, blobs::PutDone done);
+  void survey_blobs(Duration limit, blobs::SurveyDone done);
+  // `observer` is called each time that a process of this node publishes its status.
+  using StatusObserver = std::function<void(const ShippedNode&)>;
+  void observe_status(StatusObserver observer) { status_observer_ = std::move(observer); }
 
   [[nodiscard]] base::NodeId id() const { return id_; }
   [[nodiscard]] std::uint64_t lives() const { return lives_; }  // on these disks
   [[nodiscard]] bool runs() const { return life_ != nullptr; }
   // As it was told last; of a node that runs.
   [[nodiscard]] const node::NodeStatus& status() const;
-  // The same: who it is in this life, where its log ends, and what it knows of another's.
+  // With the fields that node::Replica adds to the core's status: the age of the state, and blobs.
+  [[nodiscard]] node::NodeStatus full_status() const;
+  // Whether /readyz would answer 200 now.
+  [[nodiscard]] bool is_ready() const;
+  // Whether the disk has a good copy of `blob`.
+  [[nodiscard]] bool holds(const blobs::Blob& blob) const;
+  // Its disk answers no more: what it does until it is gone leaves nothing behind.
+  [[nodiscard]] bool is_doomed() const { return doom_ && doom_->has_begun && disk_->is_dead(); }
+  // The same as status(): who it is in this life, where its log ends, and what it knows of another's.
   [[nodiscard]] const raft::Member& member() const;
   [[nodiscard]] raft::Index log_end() const;
   [[nodiscard]] raft::Index compacted() const;  // up to here
@@ -98,8 +112,6 @@ class ShippedNode {
   // It begins such work.
   void meet(DiskWork work);
   void start_again();
-  // Its disk answers no more: what it does until it is gone leaves nothing behind.
-  [[nodiscard]] bool is_doomed() const { return doom_ && doom_->has_begun && disk_->is_dead(); }
   // Its process ends, and no other begins on this disk.
   void was_removed();
   // Its process ends, and another begins on this disk.
@@ -119,6 +131,7 @@ class ShippedNode {
   bool is_removed_ = false;
   std::uint64_t lives_ = 0;  // on this node's disks
   std::optional<Doom> doom_;
+  StatusObserver status_observer_;
   std::unique_ptr<Life> life_;
 };
 

@@ -165,11 +165,40 @@ void ShippedNode::Life::publish(node::NodeStatus status, std::int64_t, node::Ste
   } else if (status_.is_leader && !status.is_leader) {
     world_.story.tell_of(self_.id, "leads no more, now in term {}", status.term);
   }
+  blobs_.on_status(status, freshness_.age_ms(freshness_.asked_at()));
   status_ = std::move(status);
+  if (home_.runs() && home_.status_observer_) {  // the first status is published during construction
+    home_.status_observer_(home_);
+  }
+}
+
+node::NodeStatus ShippedNode::Life::full_status() const {
+  node::NodeStatus status = status_;
+  status.as_of.age_ms = freshness_.age_ms(freshness_.asked_at());
+  if (world_.plant != ShippedPlant::ready_without_files) {
+    blobs_.describe(status);
+  }
+  return status;
+}
+
+void ShippedNode::Life::on_messages(const node::Speaker& from, std::vector<node::PeerMessage> messages) {
+  const bool is_deaf = world_.plant == ShippedPlant::deaf_after_restart && home_.lives_ > 1;
+  if (!admission_.may_speak(from) || is_deaf) {
+    return;
+  }
+  for (node::PeerMessage& message : messages) {
+    if (auto* const blob = std::get_if<blobs::Message>(&message)) {
+      blobs_.on_message(from.member.id, std::move(*blob));
+    }
+  }
+  post(node::PeerSaid{from.member, std::move(messages), {}});
 }
 
 std::expected<void, std::string> ShippedNode::Life::on_hello(const node::Hello& hello) {
   auto admitted = admission_.check(hello);
+  if (admitted) {
+    blobs_.on_hello(hello);
+  }
   post(node::HelloHeard{hello, admitted.has_value()});
   return admitted;
 }

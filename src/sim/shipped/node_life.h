@@ -21,12 +21,16 @@
 #include "node/node_folder.h"
 #include "node/snapshot_files.h"
 #include "node/state_file.h"
+#include "sim/shipped/blob_runner.h"
 #include "sim/shipped/node.h"
 #include "sim/shipped/state_look.h"
 
 namespace parley::sim {
 
-class ShippedNode::Life final : public node::CorePorts, public node::ApplyOutlet, public node::PeerHandler {
+class ShippedNode::Life final : public node::CorePorts,
+                                public node::ApplyOutlet,
+                                public node::PeerHandler,
+                                public BlobRunner::Process {
  public:
   Life(ShippedNode& home, node::OpenedFolder folder);
 
@@ -44,9 +48,12 @@ class ShippedNode::Life final : public node::CorePorts, public node::ApplyOutlet
   [[nodiscard]] bool is_writing() const { return !writing_.empty(); }
   [[nodiscard]] std::vector<raft::StorageBatch> being_written() const;
   void write_in_vain() { [[maybe_unused]] const auto cut_short = log_jobs_.run(std::exchange(writing_, {})); }
-  [[nodiscard]] const node::NodeStatus& status() const { return status_; }
+  [[nodiscard]] const node::NodeStatus& status() const override { return status_; }
+  [[nodiscard]] node::NodeStatus full_status() const;
+  [[nodiscard]] bool is_frozen() const { return is_frozen_; }
+  [[nodiscard]] BlobRunner& blobs() { return blobs_; }
   void write(const chat::Command& command, Duration limit, node::WriteCallback done);
-  void read(node::ReadMode mode, Duration limit, node::ReadCallback done);
+  void read(node::ReadMode mode, Duration limit, node::ReadCallback done) override;
   void change_cluster(const node::ClusterOrder& order, Duration limit, node::OrderCallback done) {
     post(node::PendingOrder{order, world_.now() + limit, std::move(done)});
   }
@@ -55,7 +62,7 @@ class ShippedNode::Life final : public node::CorePorts, public node::ApplyOutlet
   using Action = std::move_only_function<void()>;
 
   // In this process alone, and not while it is frozen.
-  void later(Duration delay, Action action);
+  void later(Duration delay, Action action) override;
   void post(node::CoreEvent event);
   void take_turn();
   void write_log();
@@ -75,23 +82,28 @@ class ShippedNode::Life final : public node::CorePorts, public node::ApplyOutlet
   [[nodiscard]] raft::Core make_core();
   [[nodiscard]] std::uint32_t priority() const { return world_.has_priorities ? self_.id.value() : 0; }
 
+  // BlobRunner::Process
+  [[nodiscard]] blobs::Time steady_now() const override { return world_.now(); }
+  [[nodiscard]] bool send_now(base::NodeId to, node::PeerMessage message) override {
+    const bool is_sent = !home_.is_doomed() && send(to, std::move(message));
+    flush();
+    return is_sent;
+  }
+
   // PeerHandler
   [[nodiscard]] std::expected<void, std::string> on_hello(const node::Hello& hello) override;
   void on_refused(base::NodeId peer, const std::string& reason) override {
     post(node::Refused{peer, reason});
   }
-  void on_messages(const node::Speaker& from, std::vector<node::PeerMessage> messages) override {
-    const bool is_deaf = world_.plant == ShippedPlant::deaf_after_restart && home_.lives_ > 1;
-    if (admission_.may_speak(from) && !is_deaf) {
-      post(node::PeerSaid{from.member, std::move(messages), {}});
-    }
-  }
+  void on_messages(const node::Speaker& from, std::vector<node::PeerMessage> messages) override;
   void on_link_up(const node::Speaker& peer) override {
     admission_.link_up(peer);
+    blobs_.on_link_changed();
     post(node::LinkUp{peer.member});
   }
   void on_link_down(const raft::Member& peer, node::LinkLoss why) override {
     admission_.link_down(peer);
+    blobs_.on_link_changed();
     post(node::LinkDown{peer, why});
   }
 
@@ -153,6 +165,7 @@ class ShippedNode::Life final : public node::CorePorts, public node::ApplyOutlet
   }
   void cannot_apply(const node::ApplyTrouble& trouble) override { post(node::CannotApply{trouble}); }
   void copied(const node::StateCopied& copy) override { post(copy); }
+  void blobs_changed(base::Position) override { blobs_.on_changed(); }
   void counted(const chat::CountedState& state) override { post(node::StateCounted{state}); }
   [[nodiscard]] std::expected<std::vector<raft::Entry>, std::string> read_log(base::Position first) override;
   [[nodiscard]] base::ClusterId cluster_id() const override { return cluster_id_; }
@@ -189,6 +202,7 @@ class ShippedNode::Life final : public node::CorePorts, public node::ApplyOutlet
   node::Freshness freshness_{[this] { return boot_time(); }};
   node::ApplyProgress progress_;
   node::Admission admission_;
+  BlobRunner blobs_{*this, *home_.disk_, home_.folder_, process_};
   node::Applier applier_;
   node::CoreLoop loop_;
 };

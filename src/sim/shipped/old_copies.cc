@@ -62,7 +62,8 @@ void OldCopies::put_back(const std::shared_ptr<const Copy>& copy) {
                         std::ranges::all_of(laggards_, [&](const ShippedNode* node) {
                           return node->runs() && node->knows_of(copy->member) > copy->end;
                         });
-  if (!is_as_before(*copy) || leader == nullptr || leader == copy->node || !is_known) {
+  if (!is_as_before(*copy) || leader == nullptr || leader == copy->node || !is_known ||
+      !operator_.may_lose_files()) {
     peace_until_ = Time(0);
     put_back_alone(*copy);
     return;

@@ -40,6 +40,27 @@ void Operator::order(const node::ClusterOrder& order) {
   });
 }
 
+void Operator::order_departure(const node::ClusterOrder& order, base::NodeId leaving,
+                               node::Departure departure) {
+  ShippedNode* const leader = cluster_.leader();
+  if (files_ == nullptr || leader == nullptr) {
+    this->order(order);
+    return;
+  }
+  orders_open_until_ = cluster_.scheduler.now() + kAtMostOpen;
+  leader->survey_blobs(
+      kOrderLimit, [this, order, leaving, departure, leader,
+                    expires_at = orders_open_until_](const base::Result<blobs::Reports>& reports) {
+        const auto survive = node::check_files_survive(*reports, leader->status(), leaving, departure);
+        if (!survive) {
+          cluster_.story.tell("{}", survive.error().message);
+          cluster_.history.meets("departure_refused_for_files");
+        } else if (cluster_.scheduler.now() < expires_at) {
+          this->order(order);
+        }
+      });
+}
+
 bool Operator::misses_disk(base::NodeId other_than) const {
   return std::ranges::any_of(cluster_.ledger.deciding(), [&](const raft::Configuration& configuration) {
     return std::ranges::any_of(raft::all_members(configuration), [&](const raft::Member& member) {
@@ -61,7 +82,7 @@ bool Operator::may_lose(const ShippedNode& node) const {
   };
   const std::vector<raft::Configuration> deciding = cluster_.ledger.deciding();
   return !deciding.empty() && cluster_.scheduler.now() >= orders_open_until_ && !misses_disk(node.id()) &&
-         std::ranges::all_of(deciding, [&](const raft::Configuration& configuration) {
+         may_lose_files() && std::ranges::all_of(deciding, [&](const raft::Configuration& configuration) {
            return goes_on(configuration.voters) &&
                   (configuration.outgoing_voters.empty() || goes_on(configuration.outgoing_voters));
          });
@@ -71,6 +92,10 @@ bool Operator::replace_disk(ShippedNode& node) {
   if (!may_lose(node)) {
     return false;
   }
+  if (files_ != nullptr) {
+    files_->check_copies();
+    cluster_.history.meets("wiped_with_files");
+  }
   node.die(Death::power_failed);
   node.wipe();
   cluster_.story.tell_of(node.id(), "has a new disk");
@@ -78,7 +103,7 @@ bool Operator::replace_disk(ShippedNode& node) {
     cluster_.scheduler.after(kNoticedAfter, [this, id = node.id()] {
       if (!misses_disk(id)) {
         cluster_.story.tell_of(id, "is to be replaced");
-        order(node::ReplaceNode{id});
+        order_departure(node::ReplaceNode{id}, id, node::Departure::replacement);
       }
     });
   }
@@ -106,7 +131,7 @@ bool Operator::remove_node() {
   const base::NodeId id = rng_.pick(candidates)->id();
   to_leave_.insert(id);
   cluster_.story.tell_of(id, "is to be removed");
-  order(node::RemoveNode{.id = id, .force = rng_.coin()});
+  order_departure(node::RemoveNode{.id = id, .force = rng_.coin()}, id, node::Departure::removal);
   return true;
 }
 

@@ -5,13 +5,17 @@
 #include <set>
 #include <vector>
 
+#include "node/blob_membership.h"
 #include "sim/shipped/cluster.h"
+#include "sim/shipped/file_checker.h"
 
 namespace parley::sim {
 
 class Operator {
  public:
-  Operator(ShippedCluster& cluster, Rng rng) : cluster_(cluster), rng_(rng) {}
+  // `files` is null in a run without uploads.
+  Operator(ShippedCluster& cluster, Rng rng, FileChecker* files = nullptr)
+      : cluster_(cluster), rng_(rng), files_(files) {}
 
   // Each is false if it cannot be asked for now.
   bool add_node();
@@ -24,6 +28,10 @@ class Operator {
 
   // Its disk: a majority of the others has all that is committed, and no other disk is missed yet.
   [[nodiscard]] bool may_lose(const ShippedNode& node) const;
+  // Whether the manual allows giving up a disk now, as far as files are concerned.
+  [[nodiscard]] bool may_lose_files() const {
+    return files_ == nullptr || files_->are_all_members_in_order();
+  }
   // No more than it takes to go on.
   [[nodiscard]] std::vector<ShippedNode*> draw_majority();
   // Who was not told to leave.
@@ -34,11 +42,14 @@ class Operator {
 
  private:
   void order(const node::ClusterOrder& order);
+  // Gives the order unless the leader finds that files could be lost, as service/orders.cc does.
+  void order_departure(const node::ClusterOrder& order, base::NodeId leaving, node::Departure departure);
   // A voter's log is gone, and it still counts; other than this one's.
   [[nodiscard]] bool misses_disk(base::NodeId other_than) const;
 
   ShippedCluster& cluster_;
   Rng rng_;
+  FileChecker* const files_;
   std::set<base::NodeId> to_leave_;
   Time orders_open_until_{0};
 };

@@ -137,7 +137,8 @@ chat::Command People::draw_chore(Person& person) {
   }
 }
 
-// What the state knows of files; their bytes have a simulation of their own (tests/blobs).
+// These files have no bytes on any disk, so to the nodes their chunk is lost everywhere. Uploader stores real
+// ones.
 chat::Command People::draw_file_chore(Person& person, const chat::RequestKey& request) {
   const chat::Authority self{person.account, person.session};
   if (person.file.is_none()) {

@@ -16,7 +16,10 @@
 #include "base/crc32c.h"
 #include "base/ensure.h"
 #include "sim/shipped/cluster.h"
+#include "sim/shipped/file_checker.h"
+#include "sim/shipped/maintenance.h"
 #include "sim/shipped/operator.h"
+#include "sim/shipped/uploader.h"
 
 namespace parley::sim {
 namespace {
@@ -66,6 +69,7 @@ class ShippedRun {
   // Each person gets something done.
   void demand_progress(const std::string& otherwise);
   void demand_one_state();
+  void demand_all_files();
   [[nodiscard]] bool all_are_equal() const;
   void check_messages(const ShippedNode& node);
   // For whoever looks for where states differ.
@@ -73,8 +77,10 @@ class ShippedRun {
 
   const ShippedOptions options_;
   ShippedCluster cluster_;
+  FileChecker files_{cluster_};
   Operator operator_;
   ShippedNemesis nemesis_;
+  Uploader uploader_{cluster_, files_, Rng(~options_.seed)};
 };
 
 // Small limits bring out what large ones hide: waiting, splitting, refusing, fetching from disk.
@@ -96,6 +102,9 @@ raft::FlowConfig draw_flow(Rng rng) {
 // Other bugs are found without it.
 bool changes_members(std::uint64_t seed) { return seed % 2 == 0; }
 
+// With uploads the operator wipes a disk only while all nodes are ready, so most runs go without them.
+bool uploads_files(std::uint64_t seed) { return seed % 3 == 0; }
+
 // Where learners learn for longer, several are let vote at once, by way of a joint configuration.
 raft::StewardshipLimits draw_steward(std::uint64_t seed) {
   raft::StewardshipLimits steward = changes_members(seed) ? kQuickSteward : kPatientSteward;
@@ -114,7 +123,7 @@ ShippedRun::ShippedRun(const ShippedOptions& options, Listener listener)
                 .log_write = {},
                 .stewardship = draw_steward(options.seed)},
                std::move(listener)),
-      operator_(cluster_, cluster_.rng.fork()),
+      operator_(cluster_, cluster_.rng.fork(), uploads_files(options.seed) ? &files_ : nullptr),
       nemesis_(cluster_, operator_, cluster_.rng.fork(),
                {.most_deeds = options.most_deeds, .changes_members = changes_members(options.seed)}) {}
 
@@ -169,6 +178,7 @@ void ShippedRun::demand_progress(const std::string& otherwise) {
 
 void ShippedRun::demand_one_state() {
   cluster_.people->stop();
+  uploader_.stop();
   nemesis_.let_live();
   // What is open is committed within 50 ms; the state of each is looked at now and then.
   Time next_look{0};
@@ -185,10 +195,29 @@ void ShippedRun::demand_one_state() {
   }
 }
 
+// In runs with chores one chunk is lost everywhere, which must not keep any node from being ready.
+void ShippedRun::demand_all_files() {
+  Time next_look{0};
+  const auto have_all = [this, &next_look] {
+    if (cluster_.scheduler.now() < next_look) {
+      return false;
+    }
+    next_look = cluster_.scheduler.now() + Duration(100'000);
+    return files_.have_all_members_everything();
+  };
+  if (!cluster_.run_until(have_all, kGoesOnWithin)) {
+    cluster_.history.report("in a healed cluster, a member is not ready or lacks an acknowledged chunk");
+  }
+}
+
 void ShippedRun::get_into_trouble() {
   cluster_.start();
   // A wiped disk before the founding is a new node, and all are awaited: trouble begins after it.
   demand_progress("a new cluster takes no writes");
+  if (uploads_files(options_.seed)) {
+    cluster_.observe_status([this](const ShippedNode& node) { files_.on_status(node); });
+    uploader_.start();
+  }
   nemesis_.start();
   if (options_.seed % 4 == 1) {  // the format is raised in the midst of trouble
     cluster_.scheduler.after(options_.trouble / 4, [this] { cluster_.people->give_chores(); });
@@ -212,9 +241,15 @@ void ShippedRun::get_out_of_trouble() {
   nemesis_.heal_all();
   cluster_.people->ask_only(operator_.members());
   demand_progress("a healed cluster does not go on");
+  if (uploads_files(options_.seed) && changes_members(options_.seed) && options_.nodes >= 3) {
+    nemesis_.let_live();
+    cluster_.people->stop();  // only the uploader goes on, which halves the time of this phase
+    run_maintenance(cluster_, operator_, files_, cluster_.rng.fork());
+  }
   demand_one_state();
   if (!cluster_.history.violation()) {
     check_messages(*operator_.voters().front());
+    demand_all_files();
   }
 }
 

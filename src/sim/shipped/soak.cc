@@ -24,7 +24,7 @@ namespace parley::sim {
 namespace {
 
 constexpr std::uint64_t kSeedsPerChild = 50;
-constexpr std::array<std::pair<std::string_view, ShippedPlant>, 8> kPlants = {
+constexpr std::array<std::pair<std::string_view, ShippedPlant>, 9> kPlants = {
     {{"none", ShippedPlant::none},
      {"lying_disk", ShippedPlant::lying_disk},
      {"persisted_early", ShippedPlant::persisted_early},
@@ -32,7 +32,8 @@ constexpr std::array<std::pair<std::string_view, ShippedPlant>, 8> kPlants = {
      {"retry_as_new", ShippedPlant::retry_as_new},
      {"skip_entry", ShippedPlant::skip_entry},
      {"deaf_after_restart", ShippedPlant::deaf_after_restart},
-     {"endless_queue", ShippedPlant::endless_queue}}};
+     {"endless_queue", ShippedPlant::endless_queue},
+     {"ready_without_files", ShippedPlant::ready_without_files}}};
 
 // What a child says, one line each: "seed N" before it runs N, "told LINE", "fail WHAT", and in the end
 // "total …".

@@ -26,13 +26,14 @@ namespace parley::sim {
 // What a node does wrong, so that a test sees that it is found.
 enum class ShippedPlant : std::uint8_t {
   none,
-  lying_disk,          // acknowledges syncs, and does nothing
-  persisted_early,     // the log is told that a batch is stored while it is being written
-  stale_read,          // a linearizable read is answered at once
-  retry_as_new,        // a client asks again under a new request_id
-  skip_entry,          // a committed entry is not applied
-  deaf_after_restart,  // a node that has started again hears nobody
-  endless_queue,       // the core gives out more than it was told to
+  lying_disk,           // acknowledges syncs, and does nothing
+  persisted_early,      // the log is told that a batch is stored while it is being written
+  stale_read,           // a linearizable read is answered at once
+  retry_as_new,         // a client asks again under a new request_id
+  skip_entry,           // a committed entry is not applied
+  deaf_after_restart,   // a node that has started again hears nobody
+  endless_queue,        // the core gives out more than it was told to
+  ready_without_files,  // a node reports ready before it has copied the files
 };
 
 // A monotonic clock that is too fast or too slow. It never jumps.

@@ -1,0 +1,53 @@
+// FileChecker checks the rules for files (docs/protocol.md, rules 20 to 23) against what is really on the
+// simulated disks. It never trusts a node's own count of its blobs. Violations go to the history.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <set>
+#include <vector>
+
+#include "sim/shipped/cluster.h"
+
+namespace parley::sim {
+
+class FileChecker {
+ public:
+  explicit FileChecker(ShippedCluster& cluster) : cluster_(cluster) {}
+
+  // A client's upload of this chunk was acknowledged.
+  void on_acknowledged(const blobs::Blob& chunk) { acknowledged_[chunk.hash] = chunk; }
+  // A client is about to delete the only file with this chunk.
+  void on_deleting(const blobs::Blob& chunk) { acknowledged_.erase(chunk.hash); }
+  // `node` has published its status.
+  void on_status(const ShippedNode& node);
+
+  // Whether an operator who looks at /readyz and `doctor` finds every member in order.
+  [[nodiscard]] bool are_all_members_in_order() const;
+  // If all members are in order, checks that every chunk would survive the loss of any minority of voters.
+  void check_copies();
+  // Whether every member reports ready and holds every acknowledged chunk.
+  [[nodiscard]] bool have_all_members_everything() const;
+
+ private:
+  // The situation at the moment when a process became a voter that is in contact with the leader.
+  struct Arrival {
+    raft::Member member;
+    std::uint64_t process = 0;
+    Time at{0};
+    std::map<base::BlobHash, std::set<const ShippedNode*>> holders;  // emptied once the node is ready
+  };
+
+  [[nodiscard]] std::vector<const ShippedNode*> members() const;
+  [[nodiscard]] Arrival note_arrival(const ShippedNode& node) const;
+  void check_ready_node(const ShippedNode& node, const Arrival& arrival);
+  // Whether the nodes know each other as members, and nothing has disturbed their links since `since`.
+  [[nodiscard]] bool could_copy(const ShippedNode& from, const ShippedNode& to, Time since) const;
+
+  ShippedCluster& cluster_;
+  std::map<base::BlobHash, blobs::Blob> acknowledged_;
+  std::map<base::NodeId, Arrival> arrivals_;
+};
+
+}  // namespace parley::sim

@@ -1,0 +1,51 @@
+// Uploader is a simulated client that uploads files of one chunk, and now and then deletes one. For each
+// chunk it takes the steps that service/chunks.cc takes, through one node. After a failure it starts over
+// with a new file through another node.
+#pragma once
+
+#include <cstdint>
+#include <deque>
+#include <functional>
+
+#include "sim/shipped/file_checker.h"
+
+namespace parley::sim {
+
+class Uploader {
+ public:
+  Uploader(ShippedCluster& cluster, FileChecker& checker, Rng rng);
+
+  void start() { begin_later(); }
+  // The current attempt may still finish.
+  void stop() { is_stopping_ = true; }
+
+ private:
+  struct Upload {
+    chat::FileId file;
+    blobs::Blob chunk;
+  };
+  using OnDone = std::move_only_function<void(const chat::CommandResult&)>;
+
+  // Ends the current attempt, so that late answers to it are ignored.
+  void begin_later();
+  void begin();
+  void create_account();
+  void create_file();
+  void store_chunk(const Upload& upload);
+  void delete_oldest_file();
+  // Calls `then` if the command succeeds within this attempt.
+  void write(const chat::Command& command, OnDone then);
+  [[nodiscard]] chat::NoteChunk note_of(const Upload& upload, bool is_stored) const;
+  [[nodiscard]] chat::RequestKey new_request();
+
+  ShippedCluster& cluster_;
+  FileChecker& checker_;
+  Rng rng_;
+  chat::Authority self_;
+  ShippedNode* node_ = nullptr;  // of the current attempt
+  std::uint64_t attempt_ = 0;
+  std::deque<Upload> acknowledged_;
+  bool is_stopping_ = false;
+};
+
+}  // namespace parley::sim
