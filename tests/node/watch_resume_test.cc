@@ -11,6 +11,7 @@
 #include <random>
 #include <string>
 #include <thread>
+#include <utility>
 #include <vector>
 
 #include "base/bounded_queue.h"
@@ -315,6 +316,27 @@ TEST_F(WatchReplay, ARetractionExaminesOnlyTheEventsThatContainItsText) {
   EXPECT_EQ(ring.events_examined(), 4U);
   EXPECT_THAT(texts_in(ring), ::testing::AllOf(::testing::HasSubstr("reply"),
                                                ::testing::Not(::testing::HasSubstr("secret"))));
+}
+
+TEST_F(WatchReplay, ADeletedFilesNameLeavesAllEventsInMemory) {
+  world_.apply(chat::RaiseFormat{});
+  const chat::RoomId room = create_room("room", false);
+  const chat::FileId file(
+      world_.act<chat::CreateFile>(ann_, chat::FileLabel{"layoffs.xlsx"}).position.value());
+  for (const char* body : {"see this", ""}) {
+    const auto sent = world_.act<chat::SendMessage>(ann_, "", chat::AccountId(), body, room,
+                                                    chat::MessageId(), std::vector{file});
+    world_.act<chat::ChangeMessage>(ann_, sent.message.id, chat::MessageChange::pin);
+    world_.say(ann_, room, "reply", sent.message.id);
+  }
+  EventRing ring(kWholeRing, SIZE_MAX, {});
+  ring.push(world_.position(), std::exchange(world_.events, {}));
+  EXPECT_TRUE(texts_in(ring).contains("layoffs"));
+  world_.act<chat::DeleteFile>(ann_, file);
+  world_.sweep_all();
+  ring.push(world_.position(), world_.events);
+  EXPECT_FALSE(texts_in(ring).contains("layoffs"));
+  EXPECT_TRUE(texts_in(ring).contains("see this"));
 }
 
 }  // namespace
