@@ -27,9 +27,10 @@ parley_library(parley_gateway
     http1_connection.cc http2_connection.cc http2_stream.cc listen.cc loop.cc metrics.cc origins.cc page.cc
     peer_link.cc peer_links.cc peer_port.cc peer_transport.cc reflection.cc refusals.cc request_reader.cc router.cc
     socket.cc stream_feed.cc core_on_loop.cc tls_gate.cc client_address.cc downloads.cc file_headers.cc
+    gzip.cc request_decoder.cc unary_call.cc worker_pool.cc
     ${CMAKE_CURRENT_BINARY_DIR}/page/embedded_page.cc
   DEPENDS parley_service parley_node parley_tls parley_proto Boost::headers PkgConfig::nghttp2 prometheus-cpp::core PkgConfig::sodium
-    spdlog::spdlog fmt::fmt)
+    spdlog::spdlog fmt::fmt ZLIB::ZLIB)
 # By itself: it is made anew whenever the page is. (The compiler cache sees the names of the embedded files, not what is in
 # them: a change of the table, which holds their hashes, is a change of the source.)
 set_source_files_properties(${CMAKE_CURRENT_BINARY_DIR}/page/embedded_page.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)

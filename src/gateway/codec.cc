@@ -7,12 +7,29 @@
 #include <google/protobuf/util/json_util.h>
 #include <sodium.h>
 
+#include <utility>
+
 #include "base/ensure.h"
 #include "gateway/refusals.h"
 
 namespace parley::gateway {
+namespace {
 
 using google::protobuf::Message;
+
+// The parser's message quotes the offending value, which can be as long as the request.
+std::string shortened(std::string_view text) {
+  std::size_t size_bytes = 300;
+  if (text.size() <= size_bytes) {
+    return std::string(text);
+  }
+  while (size_bytes > 0 && (static_cast<unsigned char>(text[size_bytes]) & 0xc0U) == 0x80U) {
+    --size_bytes;  // inside a UTF-8 sequence
+  }
+  return std::string(text.substr(0, size_bytes)) + "...";
+}
+
+}  // namespace
 
 base::Result<std::string> to_proto(const Callee& callee, Codec codec, std::string message) {
   if (codec == Codec::proto) {
@@ -36,7 +53,7 @@ base::Result<std::string> to_proto(const Callee& callee, Codec codec, std::strin
   options.ignore_unknown_fields = true;
   const auto parsed = google::protobuf::util::JsonStringToMessage(message, &request, options);
   if (!parsed.ok()) {
-    return malformed(std::string_view(parsed.message().data(), parsed.message().size()));
+    return malformed(shortened(std::string_view(parsed.message().data(), parsed.message().size())));
   }
   return request.SerializePartialAsString();
 }
@@ -75,15 +92,17 @@ std::size_t told_bytes(std::string_view envelope) {
   return size_bytes;
 }
 
-base::Result<std::string> open_envelope(std::string_view body) {
+base::Result<RequestMessage> open_envelope(std::string body, Codec codec, bool has_gzip_header) {
   if (body.size() < kEnvelopeBytes) {
     return std::unexpected(
         malformed_request("The request is one envelope: a flag byte, a length of four bytes, the message."));
   }
-  if (body[0] != 0) {
-    return std::unexpected((body[0] & 1) != 0 ? compressed_request()
-                                              : malformed_request("The request's envelope has flags that "
-                                                                  "mean nothing there."));
+  const bool is_compressed = body[0] == kCompressedFlag;
+  if (is_compressed && !has_gzip_header) {
+    return std::unexpected(unsupported_compression());
+  }
+  if (body[0] != 0 && !is_compressed) {
+    return std::unexpected(malformed_request("The request's envelope has flags that mean nothing there."));
   }
   const std::size_t size_bytes = told_bytes(body);
   if (size_bytes != body.size() - kEnvelopeBytes) {
@@ -92,7 +111,8 @@ base::Result<std::string> open_envelope(std::string_view body) {
                                       "is what this is asked with.",
                                       size_bytes, body.size() - kEnvelopeBytes)));
   }
-  return std::string(body.substr(kEnvelopeBytes));
+  body.erase(0, kEnvelopeBytes);
+  return RequestMessage{.bytes = std::move(body), .codec = codec, .is_gzip = is_compressed && size_bytes > 0};
 }
 
 std::string base64(std::string_view bytes) {

@@ -8,7 +8,6 @@
 #include <utility>
 
 #include "gateway/codec.h"
-#include "gateway/refusals.h"
 #include "service/error_codec.h"
 
 namespace parley::gateway {
@@ -81,15 +80,9 @@ Response error_response(const base::Error& error) {
   return response;
 }
 
-base::Result<std::optional<node::Deadline>> check_connect_headers(const Request& request,
-                                                                  service::MethodKind kind) {
+base::Result<std::optional<node::Deadline>> check_connect_headers(const Request& request) {
   if (const auto version = request.header("connect-protocol-version"); !version.empty() && version != "1") {
     return std::unexpected(invalid("PROTOCOL_VERSION", "Connect-Protocol-Version: only 1 is spoken here."));
-  }
-  const bool is_unary = kind == service::MethodKind::unary;
-  const auto encoding = request.header(is_unary ? "content-encoding" : "connect-content-encoding");
-  if (!encoding.empty() && encoding != "identity") {
-    return std::unexpected(compressed_request());
   }
   if (!request.has_header("connect-timeout-ms")) {
     return std::nullopt;

@@ -10,7 +10,6 @@
 #include "base/error.h"
 #include "gateway/http.h"
 #include "node/chat_node.h"
-#include "service/method.h"
 
 namespace parley::gateway {
 
@@ -22,9 +21,8 @@ namespace parley::gateway {
 [[nodiscard]] std::string error_json(const base::Error& error);
 [[nodiscard]] Response error_response(const base::Error& error);
 
-// Its headers: protocol version, deadline, compression.
-[[nodiscard]] base::Result<std::optional<node::Deadline>> check_connect_headers(const Request& request,
-                                                                                service::MethodKind kind);
+// Checks the protocol version, and returns the deadline.
+[[nodiscard]] base::Result<std::optional<node::Deadline>> check_connect_headers(const Request& request);
 
 // The last envelope of a stream, which says why it ended.
 [[nodiscard]] std::string end_of_stream(const base::Error& why);

@@ -1,7 +1,9 @@
 #include "gateway/core_on_loop.h"
 
+#include <algorithm>
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/steady_timer.hpp>
+#include <chrono>
 #include <utility>
 
 namespace parley::gateway {
@@ -52,7 +54,7 @@ class CoreOnLoop final : public node::CoreThread, public std::enable_shared_from
     if (next >= rings_at_) {
       return;
     }
-    rings_at_ = next;
+    rings_at_ = std::max(next, std::chrono::steady_clock::now());  // only real lateness is a stall
     timer_.expires_at(next);
     timer_.async_wait([ring = if_alive(&CoreOnLoop::ring)](const boost::system::error_code& error) mutable {
       if (!error) {
@@ -61,6 +63,7 @@ class CoreOnLoop final : public node::CoreThread, public std::enable_shared_from
     });
   }
   void ring() {
+    loop_->record_stall(rings_at_);
     rings_at_ = node::SteadyTime::max();
     wake();
   }

@@ -7,6 +7,7 @@
 
 #include "gateway/connect.h"
 #include "gateway/grpc.h"
+#include "gateway/refusals.h"
 #include "service/refusals.h"
 
 namespace parley::gateway {
@@ -69,19 +70,34 @@ std::string Dialect::accepted_types(service::MethodKind kind) {
                                             : "application/connect+json, application/connect+proto";
 }
 
-base::Result<std::optional<node::Deadline>> Dialect::check_headers(const Request& request,
-                                                                   service::MethodKind kind) const {
+std::string Dialect::compression(const Request& request) const {
+  switch (protocol_) {
+    case Protocol::connect_unary:
+      return lower(request.header("content-encoding"));
+    case Protocol::connect_stream:
+      return lower(request.header("connect-content-encoding"));
+    default:
+      return lower(request.header("grpc-encoding"));
+  }
+}
+
+base::Result<std::optional<node::Deadline>> Dialect::check_headers(const Request& request) const {
+  if (const std::string name = compression(request); !name.empty() && name != "identity" && name != "gzip") {
+    return std::unexpected(unsupported_compression());
+  }
   return protocol_ == Protocol::connect_unary || protocol_ == Protocol::connect_stream
-             ? check_connect_headers(request, kind)
+             ? check_connect_headers(request)
              : check_grpc_headers(request);
 }
 
-base::Result<std::string> Dialect::read(const Callee& callee, std::string body) const {
-  if (protocol_ == Protocol::connect_unary) {
-    return to_proto(callee, codec_, std::move(body));
+base::Result<RequestMessage> Dialect::take_message(Request& request) const {
+  const bool has_gzip_header = compression(request) == "gzip";
+  if (protocol_ != Protocol::connect_unary) {
+    return open_envelope(std::move(request.body), codec_, has_gzip_header);
   }
-  auto message = open_envelope(body);
-  return message ? to_proto(callee, codec_, *std::move(message)) : message;
+  // The Connect protocol forbids decompressing an empty body.
+  const bool is_gzip = has_gzip_header && !request.body.empty();
+  return RequestMessage{.bytes = std::move(request.body), .codec = codec_, .is_gzip = is_gzip};
 }
 
 Response Dialect::answer(const Callee& callee, service::Answer answer) const {
@@ -127,7 +143,7 @@ Response Dialect::refusal(const base::Error& error) const {
 Response Dialect::stream_head() const {
   Response response = head();
   if (protocol_ == Protocol::grpc) {
-    response.add("grpc-accept-encoding", "identity");
+    response.add("grpc-accept-encoding", "identity,gzip");
   }
   return response;
 }

@@ -28,10 +28,9 @@ class Dialect {
   [[nodiscard]] static std::string accepted_types(service::MethodKind kind);
 
   [[nodiscard]] Codec codec() const { return codec_; }
-  [[nodiscard]] base::Result<std::optional<node::Deadline>> check_headers(const Request& request,
-                                                                          service::MethodKind kind) const;
-  // The request's message, as protobuf.
-  [[nodiscard]] base::Result<std::string> read(const Callee& callee, std::string body) const;
+  [[nodiscard]] base::Result<std::optional<node::Deadline>> check_headers(const Request& request) const;
+  // Moves the message out of the request's body, without inflating or parsing it.
+  [[nodiscard]] base::Result<RequestMessage> take_message(Request& request) const;
 
   // Of a unary call.
   [[nodiscard]] Response answer(const Callee& callee, service::Answer answer) const;
@@ -53,6 +52,8 @@ class Dialect {
   explicit Dialect(const Type& type) : protocol_(type.protocol), codec_(type.codec), type_(type.name) {}
 
   [[nodiscard]] Response head() const;
+  // Returns the compression that the request's headers name, in lower case.
+  [[nodiscard]] std::string compression(const Request& request) const;
 
   Protocol protocol_;
   Codec codec_;

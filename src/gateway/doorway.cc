@@ -36,6 +36,7 @@ using asio::posix::stream_descriptor;
 using Clock = std::chrono::steady_clock;
 
 constexpr auto kTick = std::chrono::milliseconds(100);
+constexpr auto kTickSlice = std::chrono::milliseconds(2);
 constexpr auto kAcceptPause = std::chrono::milliseconds(200);  // where no file can be opened
 constexpr auto kQuietFor = std::chrono::seconds(60);           // between two log lines of one trouble
 constexpr int kAcceptsAtOnce = 64;
@@ -311,8 +312,10 @@ void Doorway::State::tick() {
       due.push_back(connection);
     }
   }
-  for (const auto& connection : due) {
-    connection->on_due(now);
+  // Thousands can expire together. Those left over are still due at the next tick, which then comes early.
+  auto next = due.begin();
+  for (const auto until = Clock::now() + kTickSlice; next != due.end() && Clock::now() < until; ++next) {
+    (*next)->on_due(now);
   }
   if (now >= accept_again_at) {
     accept_again_at = Clock::time_point::max();
@@ -322,7 +325,7 @@ void Doorway::State::tick() {
       }
     }
   }
-  timer.expires_after(kTick);
+  timer.expires_after(next == due.end() ? kTick : kTickSlice);
   timer.async_wait([this](const boost::system::error_code& error) {
     if (!error) {
       tick();

@@ -12,6 +12,7 @@
 #include "base/limits.h"
 #include "gateway/http.h"
 #include "gateway/loop.h"
+#include "gateway/refusals.h"
 #include "node/chat_node.h"
 #include "service/outbox.h"
 
@@ -29,7 +30,7 @@ struct StreamEnd {
 struct StreamStart {
   Response head;
   std::shared_ptr<service::Outbox> outbox;         // whose wake-up leads to wake()
-  std::function<SharedBytes(std::string)> encode;  // a response to a chunk
+  std::function<SharedBytes(std::string)> encode;  // a response to a chunk, unless the outbox encodes
   std::function<StreamEnd(const base::Error&)> encode_end;
   std::optional<node::Deadline> deadline;  // the client's
 };
@@ -38,6 +39,8 @@ class Exchange {
  public:
   virtual ~Exchange() = default;
 
+  // Identifies the connection when work is queued for it.
+  [[nodiscard]] virtual ClientId client() const = 0;
   // It came over the admin socket.
   [[nodiscard]] virtual bool is_operator() const = 0;
   // Of the connection's other end; asks the kernel.
@@ -63,6 +66,7 @@ class Listener {
  public:
   virtual ~Listener() = default;
   virtual void on_message(std::string_view message) = 0;
+  virtual void on_compressed_message(std::string_view /*message*/) { on_refused(unsupported_compression()); }
   // Nothing more comes: the client has said all, or has gone; or what it says cannot be taken.
   virtual void on_end() = 0;
   virtual void on_refused(const base::Error& why) = 0;

@@ -142,6 +142,7 @@ void Gateway::stop(std::chrono::milliseconds grace) {
   });
   (void)all_gone.get_future().wait_for(grace);
   state_->loop->run([this] { state_->doorway->close_all(); });
+  state_->router->stop_workers();
   if (state_->owns_loop) {
     state_->loop->stop();
   } else {

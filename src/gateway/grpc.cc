@@ -6,7 +6,6 @@
 #include <cstdint>
 
 #include "gateway/codec.h"
-#include "gateway/refusals.h"
 #include "service/error_codec.h"
 
 namespace parley::gateway {
@@ -96,9 +95,6 @@ std::optional<std::chrono::nanoseconds> grpc_timeout(std::string_view text) {
 }
 
 base::Result<std::optional<node::Deadline>> check_grpc_headers(const Request& request) {
-  if (const auto encoding = request.header("grpc-encoding"); !encoding.empty() && encoding != "identity") {
-    return std::unexpected(compressed_request());
-  }
   const auto text = request.header("grpc-timeout");
   if (text.empty()) {
     return std::nullopt;

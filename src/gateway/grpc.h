@@ -20,7 +20,7 @@ namespace parley::gateway {
 // Their place in gRPC-Web: the last envelope of the body.
 [[nodiscard]] std::string grpc_web_trailers(const Fields& trailers);
 
-// Its deadline and compression.
+// Returns the deadline.
 [[nodiscard]] base::Result<std::optional<node::Deadline>> check_grpc_headers(const Request& request);
 
 // Text of grpc-message.

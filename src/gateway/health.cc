@@ -24,21 +24,6 @@ std::string encoded(HealthCheckResponse::ServingStatus status) {
   return response.SerializeAsString();
 }
 
-base::Result<HealthCheckRequest> parsed(std::string_view bytes) {
-  HealthCheckRequest request;
-  if (!request.ParseFromArray(bytes.data(), static_cast<int>(bytes.size()))) {
-    return std::unexpected(malformed_request("The request does not parse."));
-  }
-  return request;
-}
-
-// The empty name is the server as a whole.
-bool is_known(std::string_view name) {
-  return name.empty() || name == kHealthService ||
-         std::ranges::find(service::methods(), name, &service::MethodInfo::service) !=
-             service::methods().end();
-}
-
 }  // namespace
 
 // Destroyed when its call ends; it then hears nothing more.
@@ -86,31 +71,41 @@ void Health::end() {
   }
 }
 
-base::Result<std::string> Health::check(std::string_view request) const {
-  const auto asked = parsed(request);
-  if (!asked) {
-    return std::unexpected(asked.error());
+base::Result<bool> Health::names_known_service(std::string_view request) {
+  HealthCheckRequest parsed;
+  if (!parsed.ParseFromArray(request.data(), static_cast<int>(request.size()))) {
+    return std::unexpected(malformed_request("The request does not parse."));
   }
-  if (!is_known(asked->service())) {
+  // The empty name is the server as a whole.
+  const std::string_view name = parsed.service();
+  return name.empty() || name == kHealthService ||
+         std::ranges::find(service::methods(), name, &service::MethodInfo::service) !=
+             service::methods().end();
+}
+
+base::Result<std::string> Health::check(const base::Result<bool>& is_known) const {
+  if (!is_known) {
+    return std::unexpected(is_known.error());
+  }
+  if (!*is_known) {
     return std::unexpected(
         base::refused(base::Code::not_found, "UNKNOWN_SERVICE", "This server has no service of this name."));
   }
   return answer();
 }
 
-std::unique_ptr<service::StreamHandle> Health::watch(std::string_view request,
+std::unique_ptr<service::StreamHandle> Health::watch(const base::Result<bool>& is_known,
                                                      std::shared_ptr<service::ReplyStream> stream) {
   auto watch = std::make_unique<Watch>(*this);
-  const auto asked = parsed(request);
-  if (!asked) {
-    stream->finish(asked.error());
+  if (!is_known) {
+    stream->finish(is_known.error());
     return watch;
   }
   if (watchers_.size() >= max_watches_) {
     stream->finish(too_many_streams("watches of its health"));
     return watch;
   }
-  const bool known = is_known(asked->service());
+  const bool known = *is_known;
   // A first message into an empty queue finds room; if not, nobody reads any more.
   std::string first = known ? answer() : encoded(HealthCheckResponse::SERVICE_UNKNOWN);
   if (!stream->send(first) || has_ended_) {

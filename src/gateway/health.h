@@ -25,8 +25,11 @@ class Health {
   // Nothing is served any more, and whoever watches is told so and ended.
   void end();
 
-  [[nodiscard]] base::Result<std::string> check(std::string_view request) const;
-  [[nodiscard]] std::unique_ptr<service::StreamHandle> watch(std::string_view request,
+  // Parses a request, and returns whether the service that it names exists. Any thread may call this.
+  [[nodiscard]] static base::Result<bool> names_known_service(std::string_view request);
+  // `is_known` is the result of names_known_service().
+  [[nodiscard]] base::Result<std::string> check(const base::Result<bool>& is_known) const;
+  [[nodiscard]] std::unique_ptr<service::StreamHandle> watch(const base::Result<bool>& is_known,
                                                              std::shared_ptr<service::ReplyStream> stream);
 
  private:

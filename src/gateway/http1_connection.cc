@@ -126,9 +126,11 @@ void Http1Connection::wait_readable() {
   if (std::exchange(is_waiting_readable_, true)) {
     return;
   }
-  accepted_.socket->when_readable([self = shared_from_this()] {
-    self->is_waiting_readable_ = false;
-    self->on_readable();
+  accepted_.socket->when_readable([self = shared_from_this(), &loop = home_.loop] {
+    loop.post_for(self->client_, Lane::requests, [self] {
+      self->is_waiting_readable_ = false;
+      self->on_readable();
+    });
   });
 }
 
@@ -269,7 +271,7 @@ void Http1Connection::begin_next_request() {
     return;
   }
   // Not at once: a client may have sent thousands, each of which would be a level deeper here.
-  home_.loop.post([self = shared_from_this()] {
+  home_.loop.post_for(client_, Lane::requests, [self = shared_from_this()] {
     if (!self->is<Idle>()) {
       return;
     }
@@ -340,8 +342,14 @@ void Http1Connection::pump() {
       return;
     }
     close_after_ = close_after_ || stream->is_broken();
-    if (write_out() && is_last) {
+    if (!write_out()) {
+      return;
+    }
+    if (is_last) {
       on_all_written();
+    } else if (home_.loop.should_yield()) {
+      home_.loop.post_for(client_, Lane::streams, [self = shared_from_this()] { self->pump(); });
+      return;
     }
   }
 }
@@ -384,9 +392,12 @@ void Http1Connection::wait_writable() {
   if (std::exchange(is_waiting_writable_, true)) {
     return;
   }
-  accepted_.socket->when_writable([self = shared_from_this()] {
-    self->is_waiting_writable_ = false;
-    self->on_writable();
+  const Lane lane = is<Streaming>() ? Lane::streams : Lane::requests;
+  accepted_.socket->when_writable([self = shared_from_this(), &loop = home_.loop, lane] {
+    loop.post_for(self->client_, lane, [self] {
+      self->is_waiting_writable_ = false;
+      self->on_writable();
+    });
   });
 }
 

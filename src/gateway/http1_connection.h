@@ -42,6 +42,7 @@ class Http1Connection final : public ClientConnection,
   void on_due(Time now) override;
 
   // Exchange
+  [[nodiscard]] ClientId client() const override { return client_; }
   [[nodiscard]] bool is_operator() const override { return accepted_.is_operator; }
   [[nodiscard]] std::string other_host() const override { return accepted_.socket->other_host(); }
   void respond(Response response) override;
@@ -106,6 +107,7 @@ class Http1Connection final : public ClientConnection,
 
   ConnectionHome& home_;
   RequestHandler& handler_;
+  const ClientId client_ = home_.loop.new_client_id();
   Accepted accepted_;
   State state_;
   bool is_new_ = true;  // nothing of it was looked at yet

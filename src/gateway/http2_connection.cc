@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <functional>
 #include <span>
 #include <utility>
 
@@ -12,6 +13,8 @@ using Clock = std::chrono::steady_clock;
 
 constexpr std::size_t kMostFramedBytes = 64UL * 1024;  // before the socket is asked to take it
 constexpr std::size_t kKeptBytes = 16UL * 1024;        // of a buffer between two writes
+// A request can be as short as ten bytes, so even one read may hold more work than fits into a task.
+constexpr std::size_t kInputPieceBytes = 256;
 constexpr std::int32_t kConnectionWindowBytes = 8 * 1024 * 1024;
 // Who cancels a thousand calls at once has a reason; who does so without end is cut off.
 constexpr std::uint64_t kResetsAtOnce = 10'000;
@@ -143,7 +146,6 @@ void Http2Connection::begin_session() {
 void Http2Connection::start(std::string_view first) {
   begin_session();
   take_bytes(first);
-  wait_readable();
 }
 
 void Http2Connection::close() {
@@ -222,7 +224,9 @@ void Http2Connection::on_due(Time now) {
 
 void Http2Connection::wait_readable() {
   if (session_) {
-    accepted_.socket->when_readable([self = shared_from_this()] { self->on_readable(); });
+    accepted_.socket->when_readable([self = shared_from_this(), &loop = home_.loop] {
+      loop.post_for(self->client_, Lane::requests, [self] { self->on_readable(); });
+    });
   }
 }
 
@@ -240,26 +244,41 @@ void Http2Connection::on_readable() {
     heard_at_ = Clock::now();
     pinged_at_.reset();
     take_bytes({home_.scratch.data(), got.bytes});
+  } else {
+    wait_readable();
   }
-  wait_readable();
 }
 
 void Http2Connection::take_bytes(std::string_view bytes) {
-  early_resets_.leave_out(bytes, [this](std::string_view rest) {
+  const std::function<void(std::string_view)> receive = [this](std::string_view rest) {
     if (session_ &&
         nghttp2_session_mem_recv(session_.get(), reinterpret_cast<const std::uint8_t*>(rest.data()),
                                  rest.size()) < 0) {
       close();  // what it says makes no sense, or is too much of what costs it nothing
     }
-  });
+  };
+  do {
+    const std::string_view piece = bytes.substr(0, kInputPieceBytes);
+    bytes.remove_prefix(piece.size());
+    early_resets_.leave_out(piece, receive);
+  } while (session_ && !bytes.empty() && !home_.loop.should_yield());
+  if (session_ && !bytes.empty()) {
+    home_.loop.post_for(client_, Lane::requests, [self = shared_from_this(), rest = std::string(bytes)] {
+      if (self->session_) {
+        self->take_bytes(rest);
+      }
+    });
+  } else {
+    wait_readable();
+  }
   touch();
 }
 
 // ---- out ----
 
-void Http2Connection::touch() {
-  if (!std::exchange(is_touched_, true)) {
-    home_.loop.at_end_of_turn([self = shared_from_this()] { self->flush(); });
+void Http2Connection::touch(Lane lane) {
+  if (!std::exchange(is_touched_.at(std::to_underlying(lane)), true)) {
+    home_.loop.post_for(client_, lane, [self = shared_from_this(), lane] { self->flush(lane); });
   }
 }
 
@@ -273,8 +292,8 @@ void Http2Connection::deprioritize(std::int32_t stream_id, Bulk kind) {
   accepted_.socket->limit_unsent_bytes(kMaxUnsentBytes);
 }
 
-void Http2Connection::flush() {
-  is_touched_ = false;
+void Http2Connection::flush(Lane lane) {
+  is_touched_.at(std::to_underlying(lane)) = false;
   while (session_ && !is_waiting_writable_ && !is_lingering_) {
     if (!frame()) {
       close();
@@ -282,6 +301,9 @@ void Http2Connection::flush() {
       end_if_over();
       return;
     } else if (!write_out()) {
+      return;
+    } else if (home_.loop.should_yield()) {
+      touch(lane);
       return;
     }
   }
@@ -313,11 +335,13 @@ bool Http2Connection::write_out() {
       progress_.start(*accepted_.socket, now);
       out_charge_ = home_.answers->charge(out_.size());
       is_waiting_writable_ = true;
-      accepted_.socket->when_writable([self = shared_from_this()] {
-        self->is_waiting_writable_ = false;
-        if (self->session_ && self->write_out()) {
-          self->touch();
-        }
+      accepted_.socket->when_writable([self = shared_from_this(), &loop = home_.loop] {
+        loop.post_for(self->client_, Lane::requests, [self] {
+          self->is_waiting_writable_ = false;
+          if (self->session_ && self->write_out()) {
+            self->touch();
+          }
+        });
       });
       return false;
     }

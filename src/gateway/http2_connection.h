@@ -1,10 +1,11 @@
 // Http2Connection: one connection of HTTP/2: nghttp2 has its frames, this has its socket, its streams and its
-// time. What a turn of the loop has to say on it leaves in one write. Private to gateway. Owned by: the
+// time. What its queued tasks have to say leaves in one write. Private to gateway. Owned by: the
 // gateway's list, and whatever waits for its socket. The gateway's thread alone.
 #pragma once
 
 #include <nghttp2/nghttp2.h>
 
+#include <array>
 #include <cstddef>
 #include <cstdint>
 #include <memory>
@@ -41,8 +42,9 @@ class Http2Connection final : public ClientConnection, public std::enable_shared
   [[nodiscard]] bool is_operator() const { return accepted_.is_operator; }
   [[nodiscard]] std::string other_host() const { return accepted_.socket->other_host(); }
   [[nodiscard]] nghttp2_session* session() const { return session_.get(); }
-  // Something is to be sent, at the end of this turn.
-  void touch();
+  [[nodiscard]] ClientId client() const { return client_; }
+  // Schedules a write behind the connection's other tasks in `lane`, so that their output leaves together.
+  void touch(Lane lane = Lane::requests);
   // Schedules the data of a stream behind that of ordinary calls, whatever priority the client requested.
   enum class Bulk : std::uint8_t { large_response, download };
   void deprioritize(std::int32_t stream_id, Bulk kind);
@@ -59,10 +61,11 @@ class Http2Connection final : public ClientConnection, public std::enable_shared
   void begin_session();
   void sample_progress(Time now);
   [[nodiscard]] bool is_unresponsive(Time now) const;
+  // Processes the bytes, in several tasks if they take long, and then waits for more.
   void take_bytes(std::string_view bytes);
   void wait_readable();
   void on_readable();
-  void flush();
+  void flush(Lane lane);
   // Frames what may be sent, up to a bound. False: the session is broken.
   [[nodiscard]] bool frame();
   // False: the socket takes no more now, or has gone.
@@ -70,6 +73,7 @@ class Http2Connection final : public ClientConnection, public std::enable_shared
   void end_if_over();
 
   ConnectionHome& home_;
+  const ClientId client_ = home_.loop.new_client_id();
   Accepted accepted_;
   std::unique_ptr<nghttp2_session, EndSession> session_;  // none: closed
   EarlyResets early_resets_;
@@ -77,7 +81,7 @@ class Http2Connection final : public ClientConnection, public std::enable_shared
   std::string out_;  // framed; a part of it may be written
   std::size_t written_bytes_ = 0;
   service::AnswerCharge out_charge_;  // while the socket takes nothing
-  bool is_touched_ = false;
+  std::array<bool, 2> is_touched_{};  // by lane
   bool is_waiting_writable_ = false;
   bool is_lingering_ = false;  // all is said; the client may read it before the connection ends
   bool has_client_settings_ = false;

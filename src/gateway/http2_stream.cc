@@ -42,6 +42,7 @@ Verb verb_of_method(std::string_view method) {
 Http2Stream::Http2Stream(ConnectionHome& home, Http2Connection& connection, std::int32_t id)
     : home_(home),
       connection_(&connection),
+      client_(connection.client()),
       id_(id),
       state_(Reading{Clock::now() + home.limits.body_timeout}) {
   request_.version = HttpVersion::http_2;
@@ -130,12 +131,14 @@ void Http2Stream::hear(std::string_view bytes) {
     const std::size_t size_bytes = told_bytes(rest);
     if (size_bytes > listener_->max_message_bytes()) {
       listener_->on_refused(base::request_too_large(size_bytes));
-    } else if (rest.front() != 0) {
-      listener_->on_refused(compressed_request());
+    } else if (rest.front() != 0 && rest.front() != kCompressedFlag) {
+      listener_->on_refused(unsupported_compression());
     } else if (rest.size() < kEnvelopeBytes + size_bytes) {
       break;
     } else {
-      listener_->on_message(rest.substr(kEnvelopeBytes, size_bytes));
+      const std::string_view message = rest.substr(kEnvelopeBytes, size_bytes);
+      rest.front() == kCompressedFlag ? listener_->on_compressed_message(message)
+                                      : listener_->on_message(message);
       rest.remove_prefix(kEnvelopeBytes + size_bytes);
     }
   }
@@ -293,7 +296,7 @@ void Http2Stream::wake() {
   if (std::exchange(is_deferred_, false)) {
     moved_at_ = now;
     nghttp2_session_resume_data(connection_->session(), id_);
-    connection_->touch();
+    connection_->touch(Lane::streams);
   } else {
     stream->on_blocked(now);
   }

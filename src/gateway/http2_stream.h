@@ -45,6 +45,7 @@ class Http2Stream final : public Exchange, public std::enable_shared_from_this<H
   void on_due(Time now);
 
   // Exchange
+  [[nodiscard]] ClientId client() const override { return client_; }
   [[nodiscard]] bool is_operator() const override;
   [[nodiscard]] std::string other_host() const override;
   void respond(Response response) override;
@@ -92,6 +93,7 @@ class Http2Stream final : public Exchange, public std::enable_shared_from_this<H
 
   ConnectionHome& home_;
   Http2Connection* connection_;  // none: it has gone
+  const ClientId client_;
   const std::int32_t id_;
   State state_;
   Request request_;

@@ -15,6 +15,9 @@ struct GatewayLimits {
   // Of all requests that are coming in, as far as they are there; small ones may fill twice that.
   std::size_t max_coming_body_bytes = 256UL * 1024 * 1024;
   std::size_t small_body_bytes = 64UL * 1024;
+  // Requests that wait for a worker, in each size class (see WorkerPool). Beyond these: RESOURCE_EXHAUSTED.
+  std::size_t max_worker_bytes = 128UL * 1024 * 1024;
+  std::size_t max_worker_bytes_per_connection = 32UL * 1024 * 1024;
   std::chrono::milliseconds header_timeout{10'000};  // from its first byte to its last
   std::chrono::milliseconds body_timeout{30'000};    // the same
   std::chrono::milliseconds idle_timeout{75'000};    // between two requests

@@ -2,6 +2,7 @@
 
 #include <sys/eventfd.h>
 
+#include <algorithm>
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/posix/stream_descriptor.hpp>
 #include <boost/asio/post.hpp>
@@ -15,8 +16,11 @@
 namespace parley::gateway {
 namespace {
 
-// Then the core has its turn, and what is to be said is sent, however many sockets are ready.
-constexpr std::chrono::milliseconds kLongestTurn{3};
+// These bound one iteration, however many sockets are ready and however much work is queued.
+constexpr std::chrono::microseconds kPollSlice{2'000};
+constexpr std::chrono::microseconds kRequestSlice{1'000};
+constexpr std::chrono::microseconds kStreamSlice{500};
+constexpr std::chrono::microseconds kTaskSlice{500};
 
 }  // namespace
 
@@ -55,6 +59,21 @@ void Loop::post(Task task) {
   if (on_own_thread()) {
     boost::asio::post(*context_, [this] { run_tasks(); });
   } else {
+    ::eventfd_write(bell_->event.native_handle(), 1);
+  }
+}
+
+void Loop::post_for(ClientId client, Lane lane, Task task) {
+  bool must_wake = false;
+  {
+    const std::scoped_lock lock(mutex_);
+    if (stopped_) {
+      return;  // `task` is destroyed by the caller, without the lock
+    }
+    lanes_.at(std::to_underlying(lane)).push(client, std::move(task));
+    must_wake = std::exchange(may_be_asleep_, false);
+  }
+  if (must_wake && !on_own_thread()) {
     ::eventfd_write(bell_->event.native_handle(), 1);
   }
 }
@@ -104,9 +123,11 @@ void Loop::stop() {
     thread_.join();
   }
   std::vector<Task> tasks;
+  decltype(lanes_) lanes;
   {
     const std::scoped_lock lock(mutex_);
     stopped_ = true;
+    lanes.swap(lanes_);
     tasks.swap(tasks_);
   }
 }
@@ -114,12 +135,50 @@ void Loop::stop() {
 void Loop::serve() {
   own_thread_ = std::this_thread::get_id();
   node::name_this_thread("gateway");
-  while (context_->run_one() > 0) {
-    const auto until = std::chrono::steady_clock::now() + kLongestTurn;
-    while (context_->poll_one() > 0 && std::chrono::steady_clock::now() < until) {
+  while (prepare_to_sleep() ? context_->run_one() > 0 : !context_->stopped()) {
+    const auto began = std::chrono::steady_clock::now();
+    while (context_->poll_one() > 0 && std::chrono::steady_clock::now() < began + kPollSlice) {
     }
+    run_slice(Lane::requests, kRequestSlice);
     end_turn();
+    run_slice(Lane::streams, kStreamSlice);
+    end_turn();
+    record_stall(began);
   }
+}
+
+bool Loop::prepare_to_sleep() {
+  const std::scoped_lock lock(mutex_);
+  may_be_asleep_ = std::ranges::all_of(lanes_, &FairQueue<Task>::empty);
+  return may_be_asleep_;
+}
+
+void Loop::run_slice(Lane lane, std::chrono::microseconds length) {
+  FairQueue<Task>& queue = lanes_.at(std::to_underlying(lane));
+  auto now = std::chrono::steady_clock::now();
+  const auto until = now + length;
+  std::unique_lock lock(mutex_);
+  may_be_asleep_ = false;
+  while (now < until && !queue.empty()) {
+    Task task = *queue.take();
+    lock.unlock();
+    const auto began = now;
+    yield_at_ = began + kTaskSlice;
+    task();
+    task = nullptr;  // its destructor may post, so the lock must not be held
+    now = std::chrono::steady_clock::now();
+    lock.lock();
+    queue.finish(now - began);
+  }
+}
+
+void Loop::record_stall(std::chrono::steady_clock::time_point since) {
+  const auto now = std::chrono::steady_clock::now();
+  stalls_.record(now - since, now);
+}
+
+std::chrono::nanoseconds Loop::longest_recent_stall() {
+  return stalls_.get(std::chrono::steady_clock::now());
 }
 
 void Loop::end_turn() {

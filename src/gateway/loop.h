@@ -1,16 +1,25 @@
-// Loop: the one thread of all connections, with Asio's event loop on it. Other threads only post: many tasks
-// that come together cost one wake-up. Owned by: the program, shared with what is under way. Any thread
-// posts.
+// Loop is the network thread: Asio's event loop, which serves all connections and also runs consensus.
+//
+// So that no client can delay heartbeats, work for clients never runs directly in a socket's handler. It is
+// queued with post_for() and runs in short slices. Each iteration handles the ready sockets and timers, one
+// slice of requests, the consensus core, and one slice of streams.
+//
+// The loop is shared with the calls that are under way. Any thread may post; tasks that are posted together
+// cost one wake-up.
 #pragma once
 
+#include <array>
 #include <atomic>
 #include <chrono>
+#include <cstdint>
 #include <functional>
 #include <memory>
 #include <mutex>
 #include <thread>
 #include <vector>
 
+#include "gateway/fair_queue.h"
+#include "gateway/recent_maximum.h"
 #include "service/service.h"
 
 namespace boost::asio {
@@ -18,6 +27,10 @@ class io_context;  // NOLINT(readability-identifier-naming): Asio's name
 }
 
 namespace parley::gateway {
+
+// Work for clients has two queues with a slice each, so that an event for thousands of watchers does not
+// delay calls, and a flood of calls does not delay events.
+enum class Lane : std::uint8_t { requests, streams };
 
 class Loop : public service::Executor {
  public:
@@ -34,6 +47,18 @@ class Loop : public service::Executor {
 
   // In order. Dropped, and destroyed at once, when the loop has stopped.
   void post(Task task) override;
+
+  // Queues work for a client. The tasks of one client and lane run in order, and the clients of a lane share
+  // its time evenly. Tasks that are still queued when the loop stops are destroyed without running.
+  void post_for(ClientId client, Lane lane, Task task);
+  // Returns true when the running task of a client should post the rest of its work and return. This and the
+  // next three methods are for the loop's thread only.
+  [[nodiscard]] bool should_yield() const { return std::chrono::steady_clock::now() >= yield_at_; }
+  [[nodiscard]] ClientId new_client_id() { return last_client_id_ = last_client_id_.next(); }
+
+  // A stall is a time for which consensus could not run: a long iteration, or a timer that fired late.
+  void record_stall(std::chrono::steady_clock::time_point since);
+  [[nodiscard]] std::chrono::nanoseconds longest_recent_stall();
 
   // As post(), after a while, by the monotonic clock. The loop's thread alone.
   void post_after(std::chrono::milliseconds delay, Task task);
@@ -55,13 +80,21 @@ class Loop : public service::Executor {
   void serve();
   void wait_for_bell();
   void run_tasks();
+  // Returns false if work for clients is queued. Otherwise the next post_for() will wake the loop.
+  [[nodiscard]] bool prepare_to_sleep();
+  void run_slice(Lane lane, std::chrono::microseconds length);
   void end_turn();
 
   std::unique_ptr<boost::asio::io_context> context_;
   std::unique_ptr<Bell> bell_;
-  std::mutex mutex_;
+  std::mutex mutex_;  // guards the next four members
   std::vector<Task> tasks_;
+  std::array<FairQueue<Task>, 2> lanes_;
+  bool may_be_asleep_ = false;
   bool stopped_ = false;
+  std::chrono::steady_clock::time_point yield_at_;
+  ClientId last_client_id_;
+  RecentMaximum stalls_;
   std::vector<Task> turn_end_;
   std::atomic<std::thread::id> own_thread_;  // told by itself: others ask while it is started and joined
   std::thread thread_;

@@ -145,6 +145,9 @@ void add_load(Snapshot& out, const service::ServiceLoad& load, const HttpCounts&
               static_cast<double>(http.bytes_read));
   out.counter("parley_http_sent_bytes_total", "Bytes written to them.",
               static_cast<double>(http.bytes_written));
+  out.gauge("parley_loop_longest_stall_seconds",
+            "The longest time for which consensus could not run, in the last one to two minutes.",
+            seconds(http.longest_loop_stall));
   out.gauge("parley_tls_only", "1: nothing is taken or sent in clear.", http.is_tls_only ? 1 : 0);
   if (http.certificate_expires_unix_s) {
     out.gauge("parley_certificate_expiry_timestamp_seconds",

@@ -1,6 +1,6 @@
 // Metrics: what this node counts and measures, in Prometheus' text format (docs/monitoring.md lists them).
 // Counts of calls are kept as they are answered, whatever carried them; the rest is looked at when somebody
-// asks. Owned by: the program; outlives service and gateway. on_answer: any thread; render: the gateway's.
+// asks. Owned by: the program; outlives service and gateway. Thread-safe.
 #pragma once
 
 #include <chrono>
@@ -29,6 +29,7 @@ struct HttpCounts {
   bool is_tls_only = false;
   std::optional<std::int64_t> certificate_expires_unix_s;
   bool is_certificate_refused = false;
+  std::chrono::nanoseconds longest_loop_stall{0};
 };
 
 class Metrics {

@@ -143,4 +143,13 @@ bool Origins::is_own_origin(std::string_view origin, std::string_view host) cons
   return wanted == "http://" + own || wanted == "https://" + own || is_member(origin);
 }
 
+void allow_origin(Response& response, const std::string& origin) {
+  if (!origin.empty()) {
+    response.add("Access-Control-Allow-Origin", origin);
+  }
+  if (response.is_for_browsers) {
+    response.add("Vary", "Origin");
+  }
+}
+
 }  // namespace parley::gateway

@@ -48,4 +48,7 @@ class Origins {
   std::string connect_sources_;
 };
 
+// Adds the CORS headers that let the web app of another node read the response. `origin` may be empty.
+void allow_origin(Response& response, const std::string& origin);
+
 }  // namespace parley::gateway

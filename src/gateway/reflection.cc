@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "gateway/callee.h"
+#include "gateway/gzip.h"
 #include "gateway/refusals.h"
 #include "parley/internal/v1/grpc_reflection.pb.h"
 #include "service/method.h"
@@ -18,6 +19,19 @@ namespace {
 namespace v1alpha = grpc::reflection::v1alpha;
 using google::protobuf::DescriptorPool;
 using google::protobuf::FileDescriptor;
+
+// A request only names a file or a symbol. It is parsed on the network thread, so it must be small.
+constexpr std::size_t kMaxReflectionRequestBytes = 4'096;
+
+using DescriptorCache = std::map<std::string, std::string>;
+
+base::Error reflection_request_too_large() {
+  const std::string limit = std::to_string(kMaxReflectionRequestBytes) + " bytes";
+  auto error = base::refused(base::Code::invalid_argument, "REQUEST_TOO_LARGE",
+                             "A reflection request may have at most " + limit + ".");
+  error.limit = limit;
+  return error;
+}
 
 std::set<std::string> listed_services() {
   std::set<std::string> names = {std::string(kHealthService), std::string(kReflectionService)};
@@ -34,27 +48,31 @@ void set_error(v1alpha::ServerReflectionResponse& response, base::Code code, std
 }
 
 // The file and all that it imports, each once: a client needs them all to understand it.
-void add_files(const FileDescriptor& file, std::set<const FileDescriptor*>& added,
+void add_files(const FileDescriptor& file, std::set<const FileDescriptor*>& added, DescriptorCache& cache,
                v1alpha::FileDescriptorResponse& files) {
   if (!added.insert(&file).second) {
     return;
   }
-  google::protobuf::FileDescriptorProto described;
-  file.CopyTo(&described);
-  files.add_file_descriptor_proto(described.SerializeAsString());
+  std::string& serialized = cache[file.name()];
+  if (serialized.empty()) {
+    google::protobuf::FileDescriptorProto described;
+    file.CopyTo(&described);
+    serialized = described.SerializeAsString();
+  }
+  files.add_file_descriptor_proto(serialized);
   for (int i = 0; i < file.dependency_count(); ++i) {
-    add_files(*file.dependency(i), added, files);
+    add_files(*file.dependency(i), added, cache, files);
   }
 }
 
 void set_file(v1alpha::ServerReflectionResponse& response, const FileDescriptor* file,
-              const std::string& asked) {
+              const std::string& asked, DescriptorCache& cache) {
   if (file == nullptr) {
     set_error(response, base::Code::not_found, "There is no " + asked + " here.");
     return;
   }
   std::set<const FileDescriptor*> added;
-  add_files(*file, added, *response.mutable_file_descriptor_response());
+  add_files(*file, added, cache, *response.mutable_file_descriptor_response());
 }
 
 }  // namespace
@@ -75,11 +93,12 @@ std::optional<std::string> Reflection::answer(std::string_view request) {
       }
       break;
     case Request::kFileByFilename:
-      set_file(response, pool.FindFileByName(asked.file_by_filename()), asked.file_by_filename());
+      set_file(response, pool.FindFileByName(asked.file_by_filename()), asked.file_by_filename(),
+               descriptors_);
       break;
     case Request::kFileContainingSymbol:
       set_file(response, pool.FindFileContainingSymbol(asked.file_containing_symbol()),
-               asked.file_containing_symbol());
+               asked.file_containing_symbol(), descriptors_);
       break;
     case Request::kFileContainingExtension:
     case Request::kAllExtensionNumbersOfType:
@@ -104,11 +123,24 @@ class Reflection::Talk : public Listener {
   Talk& operator=(const Talk&) = delete;
 
   void on_message(std::string_view message) override {
-    auto answer = Reflection::answer(message);
+    if (message.size() > kMaxReflectionRequestBytes) {
+      on_refused(reflection_request_too_large());
+      return;
+    }
+    auto answer = reflection_.answer(message);
     if (!answer) {
       on_refused(malformed_request("The request does not parse."));
     } else if (!out_->send(*std::move(answer))) {
       on_refused(service::stream_too_slow());
+    }
+  }
+  void on_compressed_message(std::string_view message) override {
+    if (message.size() > kMaxReflectionRequestBytes) {
+      on_refused(reflection_request_too_large());
+    } else if (const auto inflated = gunzip(message, kMaxReflectionRequestBytes)) {
+      on_message(*inflated);
+    } else {
+      on_refused(inflated.error() == GunzipError::corrupt ? corrupt_gzip() : reflection_request_too_large());
     }
   }
   void on_end() override { on_refused({.code = base::Code::ok}); }

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstddef>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -21,12 +22,14 @@ class Reflection {
   [[nodiscard]] std::shared_ptr<Listener> listen(std::shared_ptr<service::Outbox> out);
 
   // The answer to one encoded ServerReflectionRequest; nothing: it does not parse.
-  [[nodiscard]] static std::optional<std::string> answer(std::string_view request);
+  [[nodiscard]] std::optional<std::string> answer(std::string_view request);
 
  private:
   class Talk;
   const std::size_t max_streams_;
   std::size_t streams_ = 0;
+  // Serialized descriptors by file name. Serializing one takes far longer than sending a request for it.
+  std::map<std::string, std::string> descriptors_;
 };
 
 }  // namespace parley::gateway

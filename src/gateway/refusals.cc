@@ -1,6 +1,9 @@
 #include "gateway/refusals.h"
 
+#include <optional>
 #include <utility>
+
+#include "base/request_size.h"
 
 namespace parley::gateway {
 namespace {
@@ -21,9 +24,20 @@ base::Error malformed_request(std::string words) {
   return base::refused(base::Code::invalid_argument, "MALFORMED_REQUEST", std::move(words));
 }
 
-base::Error compressed_request() {
+base::Error unsupported_compression() {
   return base::refused(base::Code::unimplemented, "COMPRESSION",
-                       "Compressed requests are not taken; only identity is.");
+                       "The request's compression is not supported. Use gzip or identity, and name it in the "
+                       "encoding header.");
+}
+
+base::Error corrupt_gzip() {
+  return malformed_request("The request is marked as compressed, but it is not valid gzip data.");
+}
+
+base::Error inflated_too_large() {
+  base::Error error = base::request_too_large(std::nullopt);
+  error.message += " The limit applies after decompression.";
+  return error;
 }
 
 base::Error request_too_slow() {

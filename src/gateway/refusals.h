@@ -10,7 +10,9 @@ namespace parley::gateway {
 
 [[nodiscard]] base::Error malformed_http(std::string words);
 [[nodiscard]] base::Error malformed_request(std::string words);
-[[nodiscard]] base::Error compressed_request();
+[[nodiscard]] base::Error unsupported_compression();
+[[nodiscard]] base::Error corrupt_gzip();
+[[nodiscard]] base::Error inflated_too_large();
 [[nodiscard]] base::Error request_too_slow();
 [[nodiscard]] base::Error too_many_uploads();
 [[nodiscard]] base::Error too_many_connections();

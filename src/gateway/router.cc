@@ -7,9 +7,11 @@
 #include <array>
 #include <utility>
 
+#include "base/limits.h"
 #include "gateway/client_address.h"
 #include "gateway/connect.h"
 #include "gateway/file_headers.h"
+#include "gateway/request_decoder.h"
 #include "service/readiness.h"
 #include "service/refusals.h"
 
@@ -25,6 +27,27 @@ constexpr std::array<std::string_view, 2> kReflectionPaths = {
     "/grpc.reflection.v1.ServerReflection/ServerReflectionInfo"};
 constexpr std::size_t kMaxWaiting = 1'000;  // requests, until the node serves
 constexpr std::size_t kMaxWaitingBytes = 64UL * 1024 * 1024;
+// Rendering the metrics counts the open files, which takes milliseconds on a node with many connections.
+constexpr std::size_t kMetricsWorkBytes = 128UL * 1024;
+
+// The time that a request may wait for a worker counts towards its deadline.
+node::Deadline deadline_or_default(const std::optional<node::Deadline>& wanted) {
+  return wanted.value_or(std::chrono::steady_clock::now() +
+                         std::chrono::milliseconds(base::kDefaultDeadline_ms));
+}
+
+// Passes a stream's handle to its exchange, on the network thread. If the stream has ended by then, an
+// HTTP/1.1 connection may already be serving another stream, which must keep its own handle.
+void keep_handle(const std::weak_ptr<Exchange>& weak, service::Outbox& outbox,
+                 std::unique_ptr<service::StreamHandle> handle) {
+  if (const auto exchange = weak.lock(); exchange && !outbox.has_ended()) {
+    exchange->keep(std::move(handle));
+  }
+}
+
+base::Result<bool> names_known_service(const base::Result<std::string>& request) {
+  return request ? Health::names_known_service(*request) : std::unexpected(request.error());
+}
 
 Response with_status(unsigned status, const base::Error& error) {
   Response response = error_response(error);
@@ -48,23 +71,13 @@ Response text(unsigned status, std::string_view type, std::string body) {
   return response;
 }
 
-// For the page of another node of the cluster (CORS).
-void allow_origin(Response& response, const std::string& cors) {
-  if (!cors.empty()) {
-    response.add("Access-Control-Allow-Origin", cors);
-  }
-  if (response.is_for_browsers) {
-    response.add("Vary", "Origin");
-  }
-}
-
 Response preflight(const Request& request) {
   Response response;
   response.status = 204;
   response.add("Access-Control-Allow-Methods", "POST");
   response.add("Access-Control-Allow-Headers",
                "authorization, content-type, connect-protocol-version, connect-timeout-ms, grpc-timeout, "
-               "x-grpc-web, x-user-agent");
+               "x-grpc-web, x-user-agent, content-encoding, connect-content-encoding, grpc-encoding");
   response.add("Access-Control-Max-Age", "7200");
   if (request.header("access-control-request-private-network") == "true") {
     response.add("Access-Control-Allow-Private-Network", "true");
@@ -117,14 +130,15 @@ Response foreign_origin(const Request& request) {
 Router::Router(const GatewayOptions& options, std::shared_ptr<Loop> loop)
     : options_(options),
       loop_(std::move(loop)),
-      health_(options.limits.max_health_watches),
-      reflection_(options.limits.max_reflections) {}
+      health_(std::make_shared<Health>(options.limits.max_health_watches)),
+      reflection_(options.limits.max_reflections),
+      workers_(std::make_shared<WorkerPool>(options.limits)) {}
 
 void Router::serve(const RoutedTo& to) {
   to_.emplace(to);
   downloads_.emplace(to.service, to.node, loop_, options_.limits.max_downloads);
   origins_.emplace(to.own);
-  health_.begin_serving([&node = to.node] { return service::why_not_ready(node.status()).empty(); });
+  health_->begin_serving([&node = to.node] { return service::why_not_ready(node.status()).empty(); });
   for (auto& [weak, request] : std::exchange(waiting_, {})) {
     if (const auto exchange = weak.lock()) {
       handle(exchange, std::move(request));
@@ -137,6 +151,8 @@ void Router::handle(const std::shared_ptr<Exchange>& exchange, Request request) 
       request.path == "/healthz" || request.path == "/readyz" || request.path.starts_with(kHealthPrefix);
   if (!to_ && !is_of_health) {
     wait(exchange, std::move(request));
+  } else if (request.path == "/metrics" && (request.verb == Verb::get || request.verb == Verb::head)) {
+    send_metrics(exchange);
   } else if (request.path == "/healthz" || request.path == "/readyz" || request.path == "/metrics") {
     // Of any name: whoever looks after a node may know it by another one.
     exchange->respond(look_up(request));
@@ -228,39 +244,53 @@ void Router::handle_method(const std::shared_ptr<Exchange>& exchange, Request re
   }
 }
 
+template <class Done>
+void Router::decode(const Exchange& exchange, const Called& called, Request& request, node::Deadline deadline,
+                    Done done) {
+  auto message = called.dialect.take_message(request);
+  if (!message) {
+    done(std::unexpected(std::move(message).error()));
+  } else if (auto decoded = try_decode(called.callee, *message, kMaxInlineWorkBytes)) {
+    done(*std::move(decoded));
+  } else {
+    decode_on_worker(*workers_, {.callee = called.callee,
+                                 .message = *std::move(message),
+                                 .client = exchange.client(),
+                                 .deadline = deadline,
+                                 .header_bytes = request.header("authorization").size(),
+                                 .done = std::move(done)});
+  }
+}
+
 void Router::call(const std::shared_ptr<Exchange>& exchange, const Called& called, Request request) {
-  // Answers come on any thread, and perhaps after the client has gone.
-  auto answer = [weak = std::weak_ptr(exchange), called](base::Result<service::Answer> result) {
-    if (const auto living = weak.lock()) {
-      Response response = result ? called.dialect.answer(called.callee, *std::move(result))
-                                 : called.dialect.refusal(result.error());
-      allow_origin(response, called.cors);
-      living->respond(std::move(response));
-    }
-  };
-  const auto deadline = called.dialect.check_headers(request, service::MethodKind::unary);
-  if (!deadline) {
-    answer(std::unexpected(deadline.error()));
+  const auto unary = std::make_shared<UnaryCall>(exchange, called, loop_, workers_);
+  const auto wanted_deadline = called.dialect.check_headers(request);
+  if (!wanted_deadline) {
+    unary->answer(std::unexpected(wanted_deadline.error()));
     return;
   }
-  const auto bytes = called.dialect.read(called.callee, std::move(request.body));
-  if (!bytes) {
-    answer(std::unexpected(bytes.error()));
-  } else if (called.callee.id.is_none()) {
-    answer(health_.check(*bytes));
-  } else {
-    to_->service.call(
-        called.callee.id, *bytes, context_of(*exchange, called.callee, request, *deadline),
-        [loop = loop_, answer = std::move(answer)](base::Result<service::Answer> result) mutable {
-          if (loop->on_own_thread()) {
-            answer(std::move(result));
-          } else {
-            loop->post([answer = std::move(answer), result = std::move(result)]() mutable {
-              answer(std::move(result));
-            });
-          }
-        });
+  const node::Deadline deadline = deadline_or_default(*wanted_deadline);
+  if (called.callee.id.is_none()) {
+    decode(*exchange, called, request, deadline,
+           [unary, health = health_](const base::Result<std::string>& bytes) {
+             unary->post([unary, health, is_known = names_known_service(bytes)] {
+               unary->answer(health->check(is_known));
+             });
+           });
+    return;
   }
+  service::CallContext context = context_of(*exchange, called.callee, request, deadline);
+  context.executor = unary;
+  decode(*exchange, called, request, deadline,
+         [&api = to_->service, method = called.callee.id, unary,
+          context = std::move(context)](const base::Result<std::string>& bytes) mutable {
+           if (!bytes) {
+             unary->answer(std::unexpected(bytes.error()));
+             return;
+           }
+           api.call(method, *bytes, std::move(context),
+                    [unary](base::Result<service::Answer> result) { unary->answer(std::move(result)); });
+         });
 }
 
 service::CallContext Router::context_of(const Exchange& exchange, const Callee& callee,
@@ -289,11 +319,13 @@ std::shared_ptr<service::Outbox> Router::begin_stream(const std::shared_ptr<Exch
                                                       const std::optional<node::Deadline>& deadline) {
   auto outbox =
       open_outbox(exchange, loop_, options_.limits.max_queued_events, options_.limits.max_queued_size_bytes);
+  outbox->use_encoder([events = events_, &callee = called.callee, codec = called.dialect.codec()](
+                          std::string message, service::AnswerBudget* budget) {
+    return events->encode(callee, codec, std::move(message), budget);
+  });
   StreamStart start{
       .head = called.dialect.stream_head(),
       .outbox = outbox,
-      .encode = [this, &callee = called.callee, codec = called.dialect.codec()](
-                    std::string message) { return events_.encode(callee, codec, std::move(message)); },
       .encode_end = [dialect = called.dialect](const base::Error& why) { return dialect.stream_end(why); },
       .deadline = deadline};
   allow_origin(start.head, called.cors);
@@ -302,19 +334,37 @@ std::shared_ptr<service::Outbox> Router::begin_stream(const std::shared_ptr<Exch
 }
 
 void Router::open(const std::shared_ptr<Exchange>& exchange, const Called& called, Request request) {
-  const auto deadline = called.dialect.check_headers(request, service::MethodKind::server_stream);
+  const auto deadline = called.dialect.check_headers(request);
   const auto outbox = begin_stream(exchange, called, deadline.value_or(std::nullopt));
-  const auto bytes = called.dialect.read(called.callee, std::move(request.body));
   if (!deadline) {
     outbox->finish(deadline.error());
-  } else if (!bytes) {
-    outbox->finish(bytes.error());
-  } else if (called.callee.id.is_none()) {
-    exchange->keep(health_.watch(*bytes, outbox));
-  } else {
-    exchange->keep(to_->service.open(called.callee.id, *bytes,
-                                     context_of(*exchange, called.callee, request, *deadline), outbox));
+    return;
   }
+  const auto post = [loop = loop_, client = exchange->client()](Loop::Task task) {
+    loop->post_for(client, Lane::requests, std::move(task));
+  };
+  const std::weak_ptr weak(exchange);
+  if (called.callee.id.is_none()) {
+    decode(*exchange, called, request, deadline_or_default(*deadline),
+           [post, weak, outbox, health = health_](const base::Result<std::string>& bytes) {
+             post([weak, outbox, health, is_known = names_known_service(bytes)] {
+               keep_handle(weak, *outbox, health->watch(is_known, outbox));
+             });
+           });
+    return;
+  }
+  decode(*exchange, called, request, deadline_or_default(*deadline),
+         [post, weak, outbox, &api = to_->service, method = called.callee.id,
+          context = context_of(*exchange, called.callee, request, *deadline)](
+             const base::Result<std::string>& bytes) mutable {
+           if (!bytes) {
+             outbox->finish(bytes.error());
+             return;
+           }
+           post([weak, outbox, handle = api.open(method, *bytes, std::move(context), outbox)]() mutable {
+             keep_handle(weak, *outbox, std::move(handle));
+           });
+         });
 }
 
 std::shared_ptr<Listener> Router::listen(const std::shared_ptr<Exchange>& exchange, const Request& head) {
@@ -330,7 +380,7 @@ std::shared_ptr<Listener> Router::listen(const std::shared_ptr<Exchange>& exchan
       !dialect || dialect->codec() != Codec::proto) {
     return nullptr;
   }
-  const auto deadline = dialect->check_headers(head, service::MethodKind::server_stream);
+  const auto deadline = dialect->check_headers(head);
   const auto outbox = begin_stream(exchange, {kReflection, *dialect, {}}, deadline.value_or(std::nullopt));
   if (to_) {
     outbox->use_budget(to_->service.answers());
@@ -355,9 +405,6 @@ Response Router::look_up(const Request& request) {
   }
   if (request.path == "/readyz") {
     return to_ ? ready() : readiness({"the node is starting"}, false);
-  }
-  if (request.path == "/metrics") {
-    return metrics();
   }
   if (auto file = page_.get(request, origins_->connect_sources(), options_.encryption.keyring != nullptr)) {
     // Browsers take it for all ports of a name: so only where the name is the chat's.
@@ -385,10 +432,27 @@ Response Router::ready() const {
   return readiness(reasons, is_ready);
 }
 
+void Router::send_metrics(const std::shared_ptr<Exchange>& exchange) {
+  const ClientId client = exchange->client();
+  HttpCounts counts = to_->http_counts();
+  counts.longest_loop_stall = loop_->longest_recent_stall();
+  const auto render = [this, client, weak = std::weak_ptr(exchange), counts = std::move(counts)] {
+    loop_->post_for(client, Lane::requests, [weak, response = render_metrics(counts)]() mutable {
+      if (const auto living = weak.lock()) {
+        living->respond(std::move(response));
+      }
+    });
+  };
+  // It is counted with more than it holds, so that a connection cannot queue more than a few hundred.
+  if (!workers_->try_submit(client, kMetricsWorkBytes, kMetricsWorkBytes, render)) {
+    exchange->respond(error_response(service::overloaded()));
+  }
+}
+
 // Wanted most where there is no room for answers: then all who ask share.
-Response Router::metrics() {
+Response Router::render_metrics(const HttpCounts& counts) {
   Response response = text(200, "text/plain; version=0.0.4; charset=utf-8",
-                           to_->metrics.render(to_->node.status(), to_->service.load(), to_->http_counts()));
+                           to_->metrics.render(to_->node.status(), to_->service.load(), counts));
   if (auto charge = to_->service.answers()->charge_answer(response.body.size())) {
     response.charge = *std::move(charge);
   } else {

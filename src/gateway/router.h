@@ -24,6 +24,8 @@
 #include "gateway/page.h"
 #include "gateway/reflection.h"
 #include "gateway/shared_page.h"
+#include "gateway/unary_call.h"
+#include "gateway/worker_pool.h"
 #include "node/chat_node.h"
 #include "service/service.h"
 
@@ -44,7 +46,9 @@ class Router final : public RequestHandler {
 
   // Until then only the node's health is told; everything else waits.
   void serve(const RoutedTo& to);
-  [[nodiscard]] Health& health() { return health_; }
+  [[nodiscard]] Health& health() { return *health_; }
+  // No worker uses the service once this has returned. Must not be called on the gateway's thread.
+  void stop_workers() { workers_->stop(); }
 
   // RequestHandler
   void handle(const std::shared_ptr<Exchange>& exchange, Request request) override;
@@ -53,13 +57,6 @@ class Router final : public RequestHandler {
   [[nodiscard]] Response refusal(const Request& head, unsigned status, const base::Error& error) override;
 
  private:
-  // What is called, how, and the origin whose page may see the answer.
-  struct Called {
-    const Callee& callee;
-    Dialect dialect;
-    std::string cors;
-  };
-
   void wait(const std::shared_ptr<Exchange>& exchange, Request request);
   void handle_web(const std::shared_ptr<Exchange>& exchange, Request request);
   void handle_method(const std::shared_ptr<Exchange>& exchange, Request request, const std::string& cors);
@@ -68,12 +65,18 @@ class Router final : public RequestHandler {
   [[nodiscard]] std::shared_ptr<service::Outbox> begin_stream(const std::shared_ptr<Exchange>& exchange,
                                                               const Called& called,
                                                               const std::optional<node::Deadline>& deadline);
+  // Calls `done` with the request's protobuf bytes: at once if the message is small, and otherwise on a
+  // worker.
+  template <class Done>
+  void decode(const Exchange& exchange, const Called& called, Request& request, node::Deadline deadline,
+              Done done);
   [[nodiscard]] service::CallContext context_of(const Exchange& exchange, const Callee& callee,
                                                 const Request& request,
                                                 const std::optional<node::Deadline>& deadline);
   [[nodiscard]] Response look_up(const Request& request);
   [[nodiscard]] Response ready() const;
-  [[nodiscard]] Response metrics();
+  void send_metrics(const std::shared_ptr<Exchange>& exchange);
+  [[nodiscard]] Response render_metrics(const HttpCounts& counts);
   void refresh_origins();
 
   const GatewayOptions options_;
@@ -81,15 +84,16 @@ class Router final : public RequestHandler {
   std::optional<RoutedTo> to_;
   std::vector<std::pair<std::weak_ptr<Exchange>, Request>> waiting_;  // for it
   std::size_t waiting_bytes_ = 0;                                     // of all that have come so
-  Health health_;
+  const std::shared_ptr<Health> health_;
   Reflection reflection_;
   std::optional<Downloads> downloads_;  // since serve()
   std::optional<Origins> origins_;      // the same
   std::chrono::steady_clock::time_point origins_good_until_;
-  EventEncoder events_;
+  const std::shared_ptr<EventEncoder> events_ = std::make_shared<EventEncoder>();
   Page page_{embedded_page()};
-  SharedPage crowded_metrics_;
+  SharedPage crowded_metrics_;  // used by the worker that renders the metrics
   bool has_told_of_proxy_ = false;
+  const std::shared_ptr<WorkerPool> workers_;
 };
 
 }  // namespace parley::gateway

@@ -1,6 +1,6 @@
 // SharedPage: a page for when there is no room for answers. Whoever asks is given the same for a while: so
 // those who ask and do not read hold one for each while together, however many they are. Private to gateway.
-// Owned by: the router. The gateway's thread alone.
+// Owned by: the router. Used by one thread.
 #pragma once
 
 #include <chrono>

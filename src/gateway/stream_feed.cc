@@ -37,11 +37,16 @@ void StreamFeed::fill(Outgoing& out) {
 std::optional<std::size_t> StreamFeed::next(Outgoing& out) {
   while (!has_ended_) {
     auto next = start_.outbox->next();
+    if (next.encoded) {
+      const std::size_t size_bytes = next.encoded->size();
+      add(out, std::move(next.encoded), std::move(next.message->charge));
+      return size_bytes;
+    }
     if (next.message) {
       auto charge = std::move(next.message->charge);
       auto chunk = start_.encode(std::move(next.message->bytes));
       const std::size_t size_bytes = chunk->size();
-      if (charge.raise_queued_to(size_bytes)) {  // as JSON it may be six times as large
+      if (charge.raise_queued_to(size_bytes)) {
         add(out, std::move(chunk), std::move(charge));
         return size_bytes;
       }

@@ -142,8 +142,19 @@ class PythonGrpc(unittest.TestCase):
         self.assertEqual(0, alice.call("GetUnreadCounts").result().total)
         self.assertEqual(connections + 1, self.metric("parley_http_connections_total"), "all on one, beside this question")
 
-    def test_compressed_requests_are_refused_in_words(self) -> None:
+    def test_requests_may_be_compressed_with_gzip(self) -> None:
         channel = self.channel(("grpc.default_compression_algorithm", grpc.Compression.Gzip))
+        alice = Person(channel)
+        self.assertEqual("x" * 10_000, alice.call("SendMessage", recipient=alice.name, body="x" * 10_000).result().message.body)
+
+        def reflect(host: str) -> list[str]:
+            request = reflection.ServerReflectionRequest(host=host, list_services="")
+            return [answer.valid_host for answer in reflection_grpc.ServerReflectionStub(channel).ServerReflectionInfo(iter([request]))]
+        self.assertEqual(["x" * 1_000], reflect("x" * 1_000))
+        self.assertEqual("REQUEST_TOO_LARGE", info_of(self.assert_fails(Code.INVALID_ARGUMENT, reflect, "x" * 10_000)).reason)
+
+    def test_other_compression_is_refused_in_words(self) -> None:
+        channel = self.channel(("grpc.default_compression_algorithm", grpc.Compression.Deflate))
         self.assertEqual("COMPRESSION", info_of(self.assert_fails(Code.UNIMPLEMENTED, Person, channel)).reason)
 
     def test_many_calls_on_one_channel(self) -> None:

@@ -4,7 +4,8 @@ target_link_libraries(parley_http_connection PUBLIC parley_options)
 
 parley_test(gateway_test
   SOURCES connect_test.cc downloads_test.cc early_resets_test.cc in_front_test.cc limits_test.cc origins_test.cc page_test.cc streams_test.cc unread_answers_test.cc
-  DEPENDS parley_gateway parley_test_service parley_http_connection)
+    gzip_test.cc scheduling_test.cc
+  DEPENDS parley_gateway parley_test_service parley_http_connection ZLIB::ZLIB)
 parley_test(gateway_grpc_test
   SOURCES admin_socket_test.cc grpc_test.cc health_test.cc
   DEPENDS parley_client parley_gateway parley_proto_grpc parley_test_service)

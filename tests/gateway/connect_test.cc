@@ -220,10 +220,10 @@ TEST_F(Connect, TimeoutsHaveOneToTenDigits) {
             504);
 }
 
-TEST_F(Connect, OnlyVersion1OfTheProtocolAndNoCompression) {
+TEST_F(Connect, OtherProtocolVersionsAndCompressionsAreRefused) {
   EXPECT_EQ(info_of(post_json(kAccounts + "LogIn", "{}", {}, {{"Connect-Protocol-Version", "2"}})).reason(),
             "PROTOCOL_VERSION");
-  const auto packed = post_json(kAccounts + "LogIn", "{}", {}, {{"Content-Encoding", "gzip"}});
+  const auto packed = post_json(kAccounts + "LogIn", "{}", {}, {{"Content-Encoding", "br"}});
   EXPECT_EQ(packed.status, 501);
   EXPECT_EQ(info_of(packed).reason(), "COMPRESSION");
   const User alice = api_.create("alice");

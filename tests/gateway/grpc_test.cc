@@ -282,26 +282,23 @@ TEST_F(RpcServer, RequestsThatAreTooLargeAreRefusedByTheNameOfTheLimit) {
   EXPECT_EQ(api_.service->open_streams(), 0U);
 }
 
-// A few KiB may unpack to gigabytes.
-TEST_F(RpcServer, WhatIsCompressedIsNotUnpacked) {
+TEST_F(RpcServer, GzipIsTheOnlyCompressionAndIsLimitedAfterInflating) {
   const User alice = api_.create("alice");
-  const auto writes = api_.node.writes();
-  v1::SendMessageRequest request;
-  request.set_recipient("alice");
-  request.set_body(std::string(base::kMaxBodyBytes, 'x'));
-  for (const auto algorithm : {GRPC_COMPRESS_GZIP, GRPC_COMPRESS_DEFLATE}) {
+  const auto send = [&](grpc_compression_algorithm algorithm, std::size_t body_bytes) {
     grpc::ClientContext context;
     authorize(context, alice);
     context.set_compression_algorithm(algorithm);
+    v1::SendMessageRequest request;
+    request.set_recipient("alice");
+    request.set_body(std::string(body_bytes, 'x'));
     v1::SendMessageResponse response;
-    const auto status = messages_->SendMessage(&context, request, &response);
-    EXPECT_EQ(status.error_code(), grpc::StatusCode::UNIMPLEMENTED) << status.error_message();
-  }
+    return messages_->SendMessage(&context, request, &response);
+  };
+  const auto writes = api_.node.writes();
+  EXPECT_EQ(send(GRPC_COMPRESS_DEFLATE, base::kMaxBodyBytes).error_code(), grpc::StatusCode::UNIMPLEMENTED);
+  EXPECT_EQ(details(send(GRPC_COMPRESS_GZIP, 2 * base::kMaxRequestBytes)).reason, "REQUEST_TOO_LARGE");
   EXPECT_EQ(api_.node.writes(), writes);
-  grpc::ClientContext context;
-  authorize(context, alice);
-  v1::SendMessageResponse response;
-  EXPECT_TRUE(messages_->SendMessage(&context, request, &response).ok()) << "as it is, it is taken";
+  EXPECT_TRUE(send(GRPC_COMPRESS_GZIP, base::kMaxBodyBytes).ok());
 }
 
 TEST_F(RpcServer, TheCallersDeadlineIsKept) {

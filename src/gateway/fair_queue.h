@@ -1,0 +1,96 @@
+// FairQueue shares one thread's time evenly among clients (start-time fair queueing). The jobs of one client
+// run in order. Among clients, the one that has recently used the least time runs next, so a client with
+// cheap jobs does not wait behind another client's backlog. The owner provides the locking.
+#pragma once
+
+#include <algorithm>
+#include <chrono>
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <list>
+#include <optional>
+#include <queue>
+#include <tuple>
+#include <unordered_map>
+#include <utility>
+#include <vector>
+
+#include "base/strong_id.h"
+
+namespace parley::gateway {
+
+// The unit of fairness: one connection.
+using ClientId = base::StrongId<struct ClientIdTag>;
+
+template <class Job>
+class FairQueue {
+ public:
+  [[nodiscard]] bool empty() const { return ready_.empty(); }
+
+  void push(ClientId id, Job job) {
+    if (clients_.size() >= sweep_at_size_) {
+      forget_idle_clients();
+    }
+    Client& client = clients_[id];
+    client.jobs.push_back(std::move(job));
+    if (client.jobs.size() == 1 && id != running_) {
+      client.virtual_time = std::max(client.virtual_time, virtual_time_);
+      ready_.emplace(client.virtual_time, next_ticket_++, id);
+    }
+  }
+
+  // Returns the next job, if any. The caller must call finish() before it takes another.
+  [[nodiscard]] std::optional<Job> take() {
+    if (ready_.empty()) {
+      return std::nullopt;
+    }
+    running_ = std::get<ClientId>(ready_.top());
+    ready_.pop();
+    Client& client = clients_.at(running_);
+    virtual_time_ = std::max(virtual_time_, client.virtual_time);
+    std::optional<Job> job(std::move(client.jobs.front()));
+    client.jobs.pop_front();
+    return job;
+  }
+
+  // Charges the time that the last job took to its client.
+  void finish(std::chrono::nanoseconds took) {
+    const ClientId id = std::exchange(running_, ClientId());
+    Client& client = clients_.at(id);
+    client.virtual_time += took;
+    // Advancing here keeps an endless series of new clients from starving a client that has used some time.
+    virtual_time_ += took / static_cast<std::int64_t>(ready_.size() + 1);
+    if (!client.jobs.empty()) {
+      ready_.emplace(client.virtual_time, next_ticket_++, id);
+    }
+  }
+
+ private:
+  static constexpr std::size_t kSmallestSweepSize = 256;
+
+  struct Client {
+    std::list<Job> jobs;
+    std::chrono::nanoseconds virtual_time{0};  // when its next job is due
+  };
+  // The virtual time, a ticket that orders equal times by arrival, and the client.
+  using Ready = std::tuple<std::chrono::nanoseconds, std::uint64_t, ClientId>;
+
+  void forget_idle_clients() {
+    std::erase_if(clients_, [this](const auto& item) {
+      return item.first != running_ && item.second.jobs.empty() && item.second.virtual_time <= virtual_time_;
+    });
+    sweep_at_size_ = std::max(kSmallestSweepSize, 2 * clients_.size());
+  }
+
+  std::unordered_map<ClientId, Client> clients_;
+  std::priority_queue<Ready, std::vector<Ready>, std::greater<>> ready_;
+  ClientId running_;
+  // The time that a client would have used if it had always had a job. An idle client cannot fall behind
+  // this, and so cannot save up a claim.
+  std::chrono::nanoseconds virtual_time_{0};
+  std::uint64_t next_ticket_ = 0;
+  std::size_t sweep_at_size_ = kSmallestSweepSize;
+};
+
+}  // namespace parley::gateway

@@ -1,0 +1,40 @@
+// RecentMaximum keeps the longest duration of the current and the previous minute. A peak therefore stays
+// visible for at least a minute, however many scrapers read it and whenever they do. Not thread-safe.
+#pragma once
+
+#include <algorithm>
+#include <chrono>
+#include <cstdint>
+
+namespace parley::gateway {
+
+class RecentMaximum {
+ public:
+  using Time = std::chrono::steady_clock::time_point;
+
+  void record(std::chrono::nanoseconds value, Time now) {
+    advance(now);
+    current_ = std::max(current_, value);
+  }
+
+  [[nodiscard]] std::chrono::nanoseconds get(Time now) {
+    advance(now);
+    return std::max(current_, previous_);
+  }
+
+ private:
+  void advance(Time now) {
+    const std::int64_t minute = std::chrono::floor<std::chrono::minutes>(now.time_since_epoch()).count();
+    if (minute > minute_) {
+      previous_ = minute == minute_ + 1 ? current_ : std::chrono::nanoseconds(0);
+      current_ = {};
+      minute_ = minute;
+    }
+  }
+
+  std::int64_t minute_ = 0;
+  std::chrono::nanoseconds current_{0};
+  std::chrono::nanoseconds previous_{0};
+};
+
+}  // namespace parley::gateway

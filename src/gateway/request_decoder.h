@@ -1,0 +1,37 @@
+// Turns the message of a request into the protobuf bytes that the service takes. Small messages are decoded
+// on the calling thread, and all others on a worker, so that no request can stall the network thread.
+#pragma once
+
+#include <cstddef>
+#include <functional>
+#include <optional>
+#include <string>
+
+#include "base/error.h"
+#include "gateway/callee.h"
+#include "gateway/codec.h"
+#include "gateway/worker_pool.h"
+#include "node/chat_node.h"
+
+namespace parley::gateway {
+
+// Returns nothing if decoding `message` and then parsing the result would take more than `max_work_bytes`
+// (see WorkerPool). `message` can then be passed again with a higher limit. Thread-safe.
+[[nodiscard]] std::optional<base::Result<std::string>> try_decode(const Callee& callee,
+                                                                  RequestMessage& message,
+                                                                  std::size_t max_work_bytes);
+
+struct DecodeJob {
+  const Callee& callee;
+  RequestMessage message;
+  ClientId client;
+  node::Deadline deadline;       // a job that is still waiting then fails without being decoded
+  std::size_t header_bytes = 0;  // the memory that `done` holds of the request's headers
+  // Called on the thread that decoded the message, which is also the thread to parse the result on.
+  std::move_only_function<void(base::Result<std::string>)> done;
+};
+
+// Calls `job.done` once, unless the pool stops first. The error is OVERLOADED if the pool's queue is full.
+void decode_on_worker(WorkerPool& workers, DecodeJob job);
+
+}  // namespace parley::gateway
