@@ -17,6 +17,7 @@ find_package(spdlog REQUIRED)
 find_package(Protobuf REQUIRED)  # module mode: Debian ships no protobuf config, and gRPC's config wants the targets
 find_package(gRPC CONFIG REQUIRED)
 find_package(OpenSSL 3 REQUIRED)
+find_package(ZLIB REQUIRED)
 find_package(SQLite3 REQUIRED)
 find_package(SQLiteCpp REQUIRED)
 find_package(Boost 1.81 REQUIRED)

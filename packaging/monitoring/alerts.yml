@@ -47,6 +47,11 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations: {summary: "The leader keeps changing. Look at disks, load and network."}
+      - alert: ParleyLoopStalls
+        expr: parley_loop_longest_stall_seconds > 0.1
+        for: 10m
+        labels: {severity: warning}
+        annotations: {summary: "Consensus on {{ $labels.instance }} keeps stalling for over 0.1 s, which risks elections. Check whether the machine is short of CPU or is swapping."}
       - alert: ParleyClockIsWrong
         expr: abs(parley_clock_seconds - timestamp(parley_clock_seconds)) > 15
         for: 10m

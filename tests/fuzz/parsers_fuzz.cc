@@ -7,6 +7,7 @@
 #include <array>
 #include <cstdlib>
 #include <fstream>
+#include <limits>
 #include <map>
 #include <random>
 #include <tuple>
@@ -29,6 +30,7 @@
 #include "gateway/frame_wire.h"
 #include "gateway/http2_connection.h"
 #include "gateway/origins.h"
+#include "gateway/request_decoder.h"
 #include "gateway/request_reader.h"
 #include "node/peer_codec.h"
 #include "parleyd/options.h"
@@ -52,13 +54,17 @@ std::string first_line(std::string_view& bytes) {
   return line;
 }
 
-void read_call(const gateway::Request& request) {
+void read_call(gateway::Request request) {
   const gateway::Callee* const callee = gateway::find_callee(request.path);
   if (const auto dialect = callee != nullptr ? gateway::Dialect::of(request, callee->kind) : std::nullopt) {
-    std::ignore = dialect->check_headers(request, callee->kind);
+    std::ignore = dialect->check_headers(request);
     std::ignore = gateway::announced_bytes(request);
-    if (const auto message = dialect->read(*callee, request.body); !message) {
-      std::ignore = dialect->stream_end(message.error());
+    auto message = dialect->take_message(request);
+    const auto decoded =
+        message ? *gateway::try_decode(*callee, *message, std::numeric_limits<std::size_t>::max())
+                : std::unexpected(message.error());
+    if (!decoded) {
+      std::ignore = dialect->stream_end(decoded.error());
     }
   }
 }
@@ -100,7 +106,9 @@ void http(std::string_view bytes) {
 void connect(std::string_view bytes) {
   read_call({.verb = gateway::Verb::post,
              .path = first_line(bytes),
-             .headers = {{"content-type", first_line(bytes)}},
+             .headers = {{"content-type", first_line(bytes)},
+                         {"grpc-encoding", "gzip"},
+                         {"connect-content-encoding", "gzip"}},
              .body = std::string(bytes),
              .version = gateway::HttpVersion::http_2});
 }

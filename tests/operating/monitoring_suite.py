@@ -35,9 +35,9 @@ class Monitoring(Ground):
         return []
 
     def expect(self, alerts: set[str], findings: set[tuple[str, str]]) -> None:
-        """But for what depends on the machine of the test: its disk, and elections under load."""
+        """But for what depends on the machine of the test: its disk, and elections and stalls under load."""
         wait_until(lambda: alerts == {each["metric"]["alertname"].removeprefix("Parley")
-                                      for each in self.query('ALERTS{alertname!~".*(Disk|Elects).*"}')}, f"alerts: {alerts}")
+                                      for each in self.query('ALERTS{alertname!~".*(Disk|Elects|Stalls).*"}')}, f"alerts: {alerts}")
 
         def found() -> set[tuple[str, str]]:
             lines = map(json.loads, self.parley("--json", "cluster", "doctor", "--data", "n1", code=None).splitlines())
