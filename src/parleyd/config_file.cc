@@ -166,7 +166,7 @@ std::string explain(const std::vector<std::string_view>& lines, std::string_view
 
 std::string unknown_key(std::string_view key) {
   if (key == "reset" || key == "restore" || key == "recover-alone" || key == "force" || key == "set-aside" ||
-      key == "config") {
+      key == "bootstrap" || key == "config") {
     return quoted(key) + " stands on the command line only";
   }
   std::vector<std::string_view> names;

@@ -29,6 +29,7 @@
 #include "gateway/peer_transport.h"
 #include "node/replica.h"
 #include "parleyd/certificates.h"
+#include "parleyd/cluster_memory.h"
 #include "parleyd/data_folder.h"
 #include "parleyd/folder_owner.h"
 #include "parleyd/log_lines.h"
@@ -47,7 +48,8 @@ namespace {
 constexpr int kCannotStart = 1;
 constexpr auto kGrace = std::chrono::milliseconds(2'000);  // for calls under way when the node stops
 
-node::ReplicaOptions replica_options(const Options& options, std::shared_ptr<gateway::Loop> loop) {
+node::ReplicaOptions replica_options(const Options& options, const ClusterMemory& memory,
+                                     std::shared_ptr<gateway::Loop> loop) {
   node::ReplicaOptions replica;
   replica.core_thread = gateway::core_on_loop(std::move(loop));
   replica.id = options.id;
@@ -58,6 +60,7 @@ node::ReplicaOptions replica_options(const Options& options, std::shared_ptr<gat
   for (const auto& address : options.join) {
     replica.join.push_back(base::to_string(address));
   }
+  replica.bootstrap_guard = memory.guard();
   replica.priority = options.priority;
   replica.founds_alone_after = 2 * gateway::PeerTransportOptions().max_backoff;
   replica.peer_address = base::to_string(options.advertise_peer);
@@ -113,15 +116,19 @@ class Rounds {
 
 // "ready" once it has a cluster; until then for whom it waits. Returns the signal that ends the node;
 // nothing: the node wants to end (why_it_ends).
-std::optional<int> tell_when_ready(const node::ChatNode& node, const Options& options, Rounds rounds) {
+std::optional<int> tell_when_ready(const node::ChatNode& node, const Options& options, ClusterMemory& memory,
+                                   Rounds rounds) {
   constexpr std::chrono::milliseconds kLookForCluster(20);
   constexpr std::chrono::milliseconds kLook(250);
   const auto has_cluster = [&node] { return !node.status().cluster_id.is_none(); };
   const std::string about = describe_node(options);
   std::optional<int> signal;
-  if (options.cluster.size() != 1 && !has_cluster()) {
-    spdlog::info("listening: {}; waiting for {}", about, describe_others(options));
-  } else if (!options.join.empty() && node.status().nodes.size() == 1) {
+  const node::NodeStatus at_start = node.status();
+  if (at_start.cluster_id.is_none()) {
+    if (!memory.explain_wait() && options.cluster.size() != 1) {
+      spdlog::info("listening: {}; waiting for {}", about, describe_others(options));
+    }
+  } else if (!options.join.empty() && at_start.nodes.size() == 1 && at_start.nodes.front().id == options.id) {
     spdlog::warn(
         "--join: {} holds a cluster of this node alone, with which it goes on; to join another one, take "
         "another --data, or add --reset once, which sets that data aside",
@@ -139,8 +146,10 @@ std::optional<int> tell_when_ready(const node::ChatNode& node, const Options& op
     return status.is_removed || status.begins_anew;
   };
   while (!signal && !wants_to_end()) {
+    memory.update(node.status());
     signal = rounds.wait(kLook);
   }
+  memory.update(node.status());
   return signal;
 }
 
@@ -263,7 +272,8 @@ std::optional<int> run(const Options& options) {
       return fail(emptied.error());
     }
   }
-  auto replica = node::Replica::open(replica_options(options, loop), *files, **transport);
+  ClusterMemory memory(options);
+  auto replica = node::Replica::open(replica_options(options, memory, loop), *files, **transport);
   if (!replica) {
     return fail(replica.error());
   }
@@ -273,7 +283,8 @@ std::optional<int> run(const Options& options) {
   auto service = std::make_unique<service::Service>(**replica, service_options(*metrics));
   (*gateway)->serve(*service, **replica, *metrics);
   auto admin = open_admin_socket(options, **gateway);
-  const std::optional<int> signal = tell_when_ready(**replica, options, {**replica, *loop, *certificates});
+  const std::optional<int> signal =
+      tell_when_ready(**replica, options, memory, {**replica, *loop, *certificates});
   const bool starts_again = !signal && !(*replica)->status().is_removed;
   spdlog::info("stopping: {}", why_it_ends(signal, (*replica)->status()));
   admin.reset();

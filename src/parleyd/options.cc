@@ -347,6 +347,7 @@ Parsed<void> fill_files(const Settings& settings, Options& options) {
   }
   for (const auto& [key, other] : {std::pair("restore", "reset"),
                                    {"restore", "recover-alone"},
+                                   {"bootstrap", "join"},
                                    {"set-aside", "restore"},
                                    {"set-aside", "reset"},
                                    {"set-aside", "recover-alone"}}) {
@@ -376,6 +377,9 @@ Parsed<Options> read_options(const Settings& settings) {
     return std::unexpected(std::move(filled).error());
   }
   options.only_checks = settings.contains("check-config");
+  options.config_file = find(settings, "config").text;
+  options.has_cluster_list = settings.contains("cluster");
+  options.bootstrap = settings.contains("bootstrap");
   options.reset = settings.contains("reset");
   options.recover_alone = settings.contains("recover-alone");
   options.force = settings.contains("force");

@@ -40,6 +40,9 @@ struct Options {
   std::string certificate_file;  // the organisation's; empty: the node's own is shown
   std::string key_file;
   std::string restore_file;
+  std::string config_file;        // empty: none was named
+  bool has_cluster_list = false;  // `cluster` was given, and is not the default of this node alone
+  bool bootstrap = false;
   bool only_checks = false;
   bool reset = false;
   bool set_aside = false;

@@ -56,6 +56,8 @@ constexpr Flag kFlags[] = {
 constexpr Flag kSwitches[] = {
     {"--reset", "",
      "empty the data folder and start as a new node; the data is set aside unless another node has a copy"},
+    {"--bootstrap", "",
+     "let an empty --data become a new cluster, even though this machine has belonged to another one"},
     {"--set-aside", "", "move the node's data into a new subfolder of --data, and end"},
     {"--recover-alone", "",
      "a majority of the nodes is gone for good: say what is lost, make this one a cluster of its own, and "
