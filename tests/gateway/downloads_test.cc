@@ -1,6 +1,14 @@
 // Files by GET, where something is amiss; tests/operating/files_suite.py has the rest.
+#include <sys/socket.h>
+
+#include <chrono>
+#include <optional>
+#include <tuple>
+#include <vector>
+
 #include "blobs/store.h"
 #include "tests/gateway/gateway_fixture.h"
+#include "tests/gateway/raw_http2.h"
 
 namespace parley::test {
 namespace {
@@ -64,6 +72,203 @@ TEST_F(Downloads, OneThatCannotGoOnIsNotTakenForWhole) {
   ASSERT_TRUE(connection.request("GET", path_, {}));
   ASSERT_TRUE(connection.request("GET", "/healthz", {}));  // its answer would be taken for the rest
   EXPECT_FALSE(connection.reply());
+}
+
+// Complete files of any name, type and size.
+class FileServing : public GatewayFixture {
+ protected:
+  static constexpr std::size_t kMib = 1024UL * 1024;
+  static constexpr int kSmallBufferBytes = 32 * 1024;
+
+  explicit FileServing(gateway::GatewayLimits limits = {}) : GatewayFixture(limits) {
+    api_.node.adjust_status(
+        [](node::NodeStatus& status) { status.newest_common_command = chat::kNewestCommand; });
+  }
+
+  // Returns the file's id.
+  std::string upload(std::size_t size_bytes, const std::string& name = "a.pdf",
+                     const std::string& type = "") {
+    v1::CreateFileRequest create;
+    create.set_name(name);
+    create.set_media_type(type);
+    create.set_size_bytes(size_bytes);
+    v1::WriteFileRequest chunk;
+    chunk.set_file_id(api_.call<v1::CreateFileResponse>(create, ann_.authorization()).value().file_id());
+    for (std::size_t offset = 0; offset < size_bytes; offset += base::kChunkBytes) {
+      chunk.set_offset_bytes(offset);
+      chunk.set_data(std::string(std::min<std::size_t>(base::kChunkBytes, size_bytes - offset), 'a'));
+      EXPECT_TRUE(api_.call<v1::WriteFileResponse>(chunk, ann_.authorization()));
+    }
+    return std::to_string(chunk.file_id());
+  }
+
+  [[nodiscard]] Headers authorized(Headers headers = {}) const {
+    headers.emplace_back("authorization", ann_.authorization());
+    return headers;
+  }
+
+  // Sends a small call on a connection whose client has stopped reading bulk data. Returns how many bytes
+  // arrive before the response to that call.
+  [[nodiscard]] std::size_t bytes_ahead_of_a_call(const RawHttp2& client) const {
+    constexpr std::uint32_t kCallStream = 999;
+    const auto let_the_node_work = [this] {
+      for (int round_trips = 0; round_trips < 50; ++round_trips) {
+        EXPECT_EQ(post_json(kMessages + "GetUnreadCounts", "{}", ann_.authorization()).status, 200);
+      }
+    };
+    let_the_node_work();
+    client.request(kCallStream, "/healthz", {{"priority", "u=1, i"}});
+    let_the_node_work();
+    std::size_t ahead_bytes = 0;
+    while (const auto received = client.receive()) {
+      if (received->stream == kCallStream && received->type == RawHttp2::Type::data) {
+        return ahead_bytes;
+      }
+      ahead_bytes += received->payload.size();
+    }
+    ADD_FAILURE() << "the call got no response";
+    return ahead_bytes;
+  }
+
+  const User ann_ = api_.create("ann");
+};
+
+TEST_F(FileServing, ConditionalRequestsFollowRfc9110) {
+  const std::string id = upload(10);
+  const std::string tag = '"' + id + '"';
+  const std::vector<std::tuple<std::string, std::string, int, std::size_t>> cases = {
+      {"If-Range", tag, 206, 4},
+      {"If-Range", "\"another\"", 200, 10},
+      {"If-Range", "W/" + tag, 200, 10},
+      {"If-Range", "Sat, 21 Nov 2026 01:00:04 GMT", 200, 10},
+      {"If-Match", "\"another\", " + tag, 206, 4},
+      {"If-Match", "*", 206, 4},
+      {"If-Match", "W/" + tag, 412, 0},
+      {"If-None-Match", "\"another\"", 206, 4},
+      {"If-None-Match", "\"another\", W/" + tag, 304, 0},
+      {"If-None-Match", "*", 304, 0}};
+  for (const auto& [name, value, status, size_bytes] : cases) {
+    const HttpReply reply = ask("GET", "/files/" + id, authorized({{"Range", "bytes=6-"}, {name, value}}));
+    EXPECT_EQ(reply.status, status) << name << ": " << value;
+    EXPECT_EQ(reply.body.size(), size_bytes) << name << ": " << value;
+  }
+  EXPECT_EQ(ask("GET", "/files/" + id, authorized({{"Range", "bytes=99-"}, {"If-Range", "\"old\""}})).status,
+            200);
+  EXPECT_EQ(ask("HEAD", "/files/" + id, authorized({{"Range", "bytes=6-"}})).header("content-length"), "10");
+}
+
+TEST_F(FileServing, SoundAndVideoAreServedInlineUnderTheirStandardType) {
+  const std::vector<std::tuple<std::string, std::string, std::string>> cases = {
+      {"a.m4a", "audio/x-m4a", "audio/mp4"},
+      {"a.aac", "audio/aac", "audio/aac"},
+      {"a.aac", "audio/vnd.dlna.adts", "audio/aac"},
+      {"a.wav", "audio/x-wav", "audio/wav"},
+      {"a.mp3", "audio/mp3", "audio/mpeg"},
+      {"a.m4v", "video/x-m4v", "video/mp4"},
+      {"a.AAC", "", "audio/aac"},
+      {"a.opus", "", "audio/ogg"}};
+  for (const auto& [name, type, served_type] : cases) {
+    const HttpReply reply = ask("GET", "/files/" + upload(3, name, type), authorized());
+    EXPECT_EQ(reply.header("content-type"), served_type) << name << " as " << type;
+    EXPECT_TRUE(reply.header("content-disposition").starts_with("inline")) << name << " as " << type;
+  }
+  EXPECT_EQ(ask("GET", "/files/" + upload(3, "a", "audio/x+xml"), authorized()).header("content-type"),
+            "application/octet-stream");
+}
+
+TEST_F(FileServing, ACallOvertakesADownloadOfAnyPriority) {
+  const RawHttp2 client(port(), kSmallBufferBytes);
+  client.request(1, "/files/" + upload(6 * kMib), authorized({{"priority", "u=0, i"}}));
+  EXPECT_LT(bytes_ahead_of_a_call(client), kMib / 2);
+}
+
+TEST_F(FileServing, ACallOvertakesChunksOfReadFile) {
+  const std::string body = R"({"fileId":)" + upload(base::kChunkBytes) + "}";
+  const RawHttp2 client(port(), kSmallBufferBytes);
+  for (std::uint32_t stream = 1; stream < 16; stream += 2) {
+    client.request(stream, "/parley.v1.FileService/ReadFile",
+                   authorized({{"content-type", kJson}, {"priority", "u=0"}}), body);
+  }
+  EXPECT_LT(bytes_ahead_of_a_call(client), kMib / 2);
+}
+
+// The slow part of each download outlasts all timeouts. A test tries again if the machine pauses its client
+// for longer than the write timeout.
+class SlowDownloads : public FileServing {
+ protected:
+  static constexpr std::size_t kPieceBytes = 16UL * 1024;
+  static constexpr std::chrono::milliseconds kPausePerPiece{40};
+  static constexpr std::chrono::seconds kPatience{30};
+
+  SlowDownloads()
+      : FileServing({.write_timeout = std::chrono::milliseconds(800),
+                     .answer_timeout = std::chrono::milliseconds(300),
+                     .ping_after = std::chrono::milliseconds(200),
+                     .ping_timeout = std::chrono::milliseconds(200)}) {}
+
+  [[nodiscard]] bool has_other_connections() const {
+    return !ask("GET", "/metrics").body.contains("parley_http_connections 1\n");
+  }
+};
+
+TEST_F(SlowDownloads, CompleteOverHttp1) {
+  const std::string path = "/files/" + upload(6 * kMib);  // more than the kernel's send buffer
+  const auto download = [&] {
+    const HttpConnection connection = connect(kSmallBufferBytes);
+    connection.request("GET", path, authorized());
+    std::string piece(kPieceBytes, '\0');
+    std::size_t read_bytes = 0;
+    const auto read_piece = [&] {
+      const ssize_t size_bytes = recv(connection.descriptor(), piece.data(), kPieceBytes, 0);
+      read_bytes += size_bytes > 0 ? static_cast<std::size_t>(size_bytes) : 0;
+      return size_bytes > 0;
+    };
+    // The first MiB is read slowly, and the rest at full speed.
+    std::ignore = wait_until([&] { return !read_piece() || read_bytes >= kMib; }, kPatience, kPausePerPiece);
+    while (read_bytes < 6 * kMib) {
+      if (!read_piece()) {
+        return false;
+      }
+    }
+    return true;
+  };
+  EXPECT_TRUE(wait_until(download, kPatience));
+}
+
+TEST_F(SlowDownloads, CompleteOverHttp2AndLeaveTheConnectionUsable) {
+  const std::string path = "/files/" + upload(kMib);
+  const auto download = [&] {
+    const RawHttp2 client(port(), kSmallBufferBytes);
+    client.request(1, path, authorized());
+    std::size_t read_bytes = 0;
+    std::optional<RawHttp2::Frame> received;
+    const auto read_frame_and_stop = [&] {
+      received = client.receive();
+      if (!received || received->stream == 3 || received->type == RawHttp2::Type::reset) {
+        return true;
+      }
+      read_bytes += received->type == RawHttp2::Type::data ? received->payload.size() : 0;
+      if (received->stream == 1 && read_bytes == kMib) {
+        client.request(3, "/healthz", {});
+      }
+      return false;
+    };
+    return wait_until(read_frame_and_stop, kPatience, kPausePerPiece) && received && received->stream == 3;
+  };
+  EXPECT_TRUE(wait_until(download, kPatience));
+}
+
+TEST_F(SlowDownloads, AClientThatStopsReadingIsStillDisconnected) {
+  const std::string path = "/files/" + upload(6 * kMib);
+  HttpConnection http1 = connect(kSmallBufferBytes);
+  ASSERT_TRUE(http1.request("GET", path, authorized()));
+  ASSERT_TRUE(http1.reply_head());
+  const RawHttp2 http2(port(), kSmallBufferBytes);
+  http2.request(1, path, authorized());
+  ASSERT_TRUE(http2.receive());
+  const RawHttp2 ignores_pings(port());
+  ASSERT_TRUE(ignores_pings.receive());
+  EXPECT_TRUE(wait_until([this] { return !has_other_connections(); }, kPatience));
 }
 
 }  // namespace
