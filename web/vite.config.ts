@@ -35,6 +35,16 @@ function leaveOutProtobufJson(): Plugin {
   };
 }
 
+// TypeScript compiles an enum to a call that Rollup must keep. Marked as pure, the unused enums of protobuf's own types are dropped.
+function dropUnusedProtobufEnums(): Plugin {
+  const compiledEnum = /^export var (\w+);\n\(function \(\1\) \{\n([^]*?)^\}\)\(\1 \|\| \(\1 = \{\}\)\);$/gmu;
+  return {
+    name: 'drop-unused-protobuf-enums',
+    apply: 'build',
+    transform: (code, id) => (id.includes('/@bufbuild/protobuf/') ? code.replace(compiledEnum, 'export var $1 = /*@__PURE__*/ (function ($1) {\n$2return $1;\n})({});') : null),
+  };
+}
+
 // Base64 hides from gzip how often the API's descriptor repeats its words. As plain bytes it weighs 3 KB less.
 function spellOutDescriptor(): Plugin {
   return {
@@ -49,7 +59,7 @@ const node = process.env['PARLEY_NODE'] ?? 'http://127.0.0.1:8080';
 
 export default defineConfig({
   base: './', // a proxy may serve the page under a path
-  plugins: [listFilesInServiceWorker(), leaveOutProtobufJson(), spellOutDescriptor()],
+  plugins: [listFilesInServiceWorker(), leaveOutProtobufJson(), dropUnusedProtobufEnums(), spellOutDescriptor()],
   esbuild: { jsx: 'automatic', jsxImportSource: 'preact' },
   server: { proxy: { '^/(parley\\.v1\\.|files/)': { target: node, changeOrigin: true } } },
   build: {
