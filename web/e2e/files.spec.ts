@@ -19,6 +19,7 @@ const kPhone = { ...kCalm, viewport: { width: 390, height: 760 }, hasTouch: true
 const kNotes = { name: 'הערות <b>.txt', mimeType: 'text/plain', buffer: Buffer.from('<script>Grüße') };
 
 const button = (within: Page | Locator, name: string | RegExp): Locator => within.getByRole('button', { name, exact: true }).last();
+const link = (within: Page | Locator, name: string | RegExp): Locator => within.getByRole('link', { name, exact: true }).last();
 const uploadsOf = async (who: Api): Promise<Sent[]> => (await who.client(FileService).listUploads({})).files;
 
 async function bytesOf(who: Api, origin: string, file: Sent | undefined): Promise<Buffer> {
@@ -51,7 +52,7 @@ test('pasted, dropped and photographed; seen, opened and saved at another node',
   await anns.send('three things');
   await bens.row(ann.name).click();
   await expect(bens.message('three things').locator('img')).toHaveJSProperty('naturalWidth', 800);
-  await expect(button(bens.log(), /^Save logo ?.svg/)).toBeVisible();
+  await expect(link(bens.log(), /^Save logo ?.svg/)).toBeVisible();
 
   const photo = withExif(await chart(page, 'image/jpeg'));
   for (const keeps of [false, true]) {
@@ -76,12 +77,34 @@ test('pasted, dropped and photographed; seen, opened and saved at another node',
 
   await button(page, 'Pictures and files').click();
   const list = page.getByRole('dialog');
-  const [saved] = await Promise.all([page.waitForEvent('download'), button(list, `Download ${kNotes.name}`).click()]);
+  await expect(link(list, /^Open .*txt/)).toHaveAttribute('href', /ticket=/);
+  const [saved] = await Promise.all([page.waitForEvent('download'), link(list, `Download ${kNotes.name}`).click()]);
   expect(readFileSync(await saved.path())).toEqual(kNotes.buffer);
   await expectAccessible(anns);
   consoles.expectRefusal(404); // the new tab asks for an icon
-  const [tab] = await Promise.all([page.context().waitForEvent('page'), button(list, /^Open .*txt/).click()]);
+  const [tab] = await Promise.all([page.context().waitForEvent('page'), link(list, /^Open .*txt/).click()]);
   await expect(tab.locator('pre')).toHaveText('<script>Grüße');
+});
+
+test('a file opens when its link has expired', async ({ open, person, consoles }) => {
+  const ann = await person('ann');
+  const chat = await open({ as: ann, ...kCalm });
+  const { page } = chat;
+  await chat.open(ann.name);
+  await chat.attach(kNotes);
+  await chat.send('old');
+  const notes = link(page, /^Open .*txt/);
+  await expect(notes).toHaveAttribute('href', /ticket=/);
+  const expired = await notes.evaluate((each: HTMLAnchorElement) => each.href);
+  await page.evaluate(() => {
+    const now = Date.now.bind(Date);
+    Date.now = () => now() + 3_600_000;
+  });
+  consoles.expectRefusal(404); // the new tab asks for an icon
+  // Without pointer events, which would fetch a new link before the click.
+  const [tab] = await Promise.all([page.context().waitForEvent('page'), notes.dispatchEvent('click')]);
+  await expect(tab.locator('pre')).toHaveText('<script>Grüße');
+  expect(tab.url()).not.toBe(expired);
 });
 
 test('the outbox keeps a file without a network; what is cancelled or too large is not sent', async ({ open, person, consoles, cluster }) => {

@@ -143,3 +143,30 @@ test('a queued message can be taken back', async ({ open, person, consoles }) =>
   await anns.expectBodies(['rather this']);
   await expectHeld(ben, ann, ['rather this']);
 });
+
+test('sending goes on after the browser closes its database, and the composer warns when nothing can be saved', async ({ open, person, consoles }) => {
+  const [ann, ben] = [await person('ann'), await person('ben')];
+  const anns = await open({ as: ann });
+  const { page } = anns;
+  await anns.open(ben.name);
+  await anns.send('before');
+  await anns.expectCommitted('before');
+  const devtools = await page.context().newCDPSession(page);
+  const clearDatabase = () => devtools.send('Storage.clearDataForOrigin', { origin: anns.origin, storageTypes: 'indexeddb' });
+  await clearDatabase();
+  await anns.send('reopened');
+  await anns.expectCommitted('reopened');
+
+  await page.evaluate(() => { indexedDB.open = () => { throw new DOMException('Connection lost', 'UnknownError'); }; });
+  await clearDatabase();
+  consoles.wasOffline = true;
+  await goOffline(anns);
+  await anns.send('in memory');
+  const warning = page.getByRole('form', { name: 'Write a message' }).getByRole('alert');
+  await expect(warning).toContainText('could not save your message');
+  await page.screenshot({ path: test.info().outputPath('warning.png') });
+  await page.context().setOffline(false);
+  await anns.expectCommitted('in memory');
+  await expect(warning).toHaveCount(0);
+  await expectHeld(ben, ann, ['before', 'reopened', 'in memory']);
+});

@@ -10,6 +10,7 @@ import { ClusterFeed } from './cluster_feed';
 import { apart } from './apart';
 import type { App, Connection, Outcome, PeopleSearch, Theme, Timeline } from './contract';
 import { browserPlatform, type KeyValue, type Platform } from './platform';
+import { ignoreDatabaseError } from './database';
 import { forgetDrafts } from './drafts';
 import { FoundByEitherName } from './people';
 import { Reading } from './reading';
@@ -63,9 +64,11 @@ class ParleyApp implements RunningApp {
     this.notifications = platform.notices;
     this.keeper = new SessionKeeper(platform.keyValue, this.caller, async (account, what) => {
       const store = await this.store;
-      await store.forgetKept(account);
+      await store.forgetKept(account).catch(ignoreDatabaseError);
       if (what === 'everything') forgetDrafts(platform.keyValue, account);
-      for (const entry of await store.list(account)) if (what === 'everything' || entry.files) await store.update(entry.sequence, () => undefined);
+      for (const entry of await store.list(account)) {
+        if (what === 'everything' || entry.files) await store.update(entry.sequence, () => undefined).catch(ignoreDatabaseError);
+      }
     });
     this.session = this.keeper.session;
     this.access = createAccess(this.caller, this.session);

@@ -115,6 +115,7 @@ export interface Timeline {
   skipUnread(): void; // all that is unseen counts as seen
   readonly draft: Signal<string>; // kept per conversation: through failover, reload and in two tabs
   readonly tray: Tray;
+  readonly storageProblem: ReadonlySignal<string | null>; // the browser cannot save or update the outbox, in any conversation
   close(): void;
 }
 

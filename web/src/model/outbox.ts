@@ -1,7 +1,7 @@
 // The outbox: what was written and is not known to be committed. An entry is stored before it is tried and leaves only
 // when its outcome is known; one tab sends for all, in order, one at a time, each always under the request_id of its
 // first attempt. So every message arrives once, in order, through reloads, lost answers and changes of tab. A message with
-// files takes its turn once they are uploaded.
+// files takes its turn once they are uploaded. An entry that could only be kept in memory is sent by the tab that holds it.
 import { computed, effect, signal, type ReadonlySignal } from '@preact/signals';
 import { toBinary } from '@bufbuild/protobuf';
 
@@ -9,11 +9,12 @@ import { MessageSchema, MessageService, type Message } from '../gen/parley/v1/ap
 import { pause, type Caller } from '../api/caller';
 import { isFinal, isRefused, isSessionEnd, type AttemptError } from '../api/errors';
 import { WriteProgress } from '../api/write_progress';
+import { ignoreDatabaseError } from './database';
 import { abandon } from './files/upload';
 import { Uploads } from './files/uploads';
 import { awaitsFiles, isBegunElsewhere, isSendable, take } from './outbox_steps';
 import { plainWords } from './reading';
-import type { Attachment, Change, OutboxEntry, OutboxFile, Store } from './store';
+import { isInMemory, type Attachment, type Change, type OutboxEntry, type OutboxFile, type Store } from './store';
 import type { Tabs } from './tabs';
 
 const kFirstAttempt_ms = 2_500;
@@ -22,6 +23,7 @@ const kLongestAttempt_ms = 10_000;
 const kSoon_ms = 3 * kLongestAttempt_ms;
 const kFirstPause_ms = 100;
 const kLongestPause_ms = 2_000;
+const kRetryStore_ms = 2_000;
 
 export interface OutboxWorld {
   readonly store: Store;
@@ -44,6 +46,13 @@ export class Outbox {
   readonly files = new Map<string, readonly OutboxFile[]>();
   readonly uploads: Uploads;
   readonly waiting = computed(() => this.entries.value.filter((entry) => entry.state !== 'failed').length);
+  // What the writer must know about the browser's storage, or null.
+  readonly storageProblem = computed(() => {
+    const waiting = this.entries.value.filter((entry) => entry.state !== 'failed');
+    if (waiting.some(isInMemory)) return 'This browser could not save your message. Keep this tab open until the message has been sent.';
+    if (waiting.length > 0 && this.world.store.isFailing.value) return "Some messages can't be sent because this browser's storage isn't working. Parley keeps trying. Reloading the page may help.";
+    return null;
+  });
   private readonly over = new AbortController();
   private isPumping = false;
   private readonly stops: readonly (() => void)[];
@@ -63,9 +72,14 @@ export class Outbox {
       // The tab that led before may have been suspended before it could tell what it had stored.
       effect(() => { if (world.tabs.isLeader.value) void this.reload(); }),
       effect(() => {
-        if (world.tabs.isLeader.value && world.mayTry.value && this.entries.value.length > 0) void this.pump();
+        if (this.entries.value.some((entry) => this.maySend(entry))) void this.pump();
       }),
-      effect(() => { this.uploads.workOn(world.tabs.isLeader.value && world.mayTry.value ? this.entries.value : []); }),
+      effect(() => { this.uploads.workOn(this.entries.value.filter((entry) => this.maySend(entry))); }),
+      // Each reload restarts the work above.
+      effect(() => {
+        const timer = world.store.isFailing.value ? setInterval(() => { void this.reload(); }, kRetryStore_ms) : undefined;
+        return () => { clearInterval(timer); };
+      }),
     ];
   }
 
@@ -85,12 +99,13 @@ export class Outbox {
     const id = recipientId === undefined ? {} : { recipientId: recipientId.toString() };
     const files = attachments && { files: attachments.map(({ facts }) => facts) };
     this.adding += 1;
-    await store.add({ key, account, recipient, ...id, ...more, ...files, body, state: 'queued' }, attachments).finally(() => { this.adding -= 1; });
+    await store.add({ key, account, recipient, ...id, ...more, ...files, body, state: 'queued' }, attachments);
     await this.changed();
+    this.adding -= 1;
   }
 
   hasUnsaved(): boolean {
-    return this.adding > 0;
+    return this.adding > 0 || this.entries.peek().some(isInMemory);
   }
 
   async retry(key: string): Promise<void> {
@@ -113,7 +128,7 @@ export class Outbox {
   private async change(key: string, change: (entry: OutboxEntry) => OutboxEntry | undefined): Promise<Change | undefined> {
     const entry = this.entries.value.find((each) => each.key === key);
     if (!entry) return undefined;
-    const result = await this.world.store.update(entry.sequence, change);
+    const result = await this.world.store.update(entry.sequence, change).catch(ignoreDatabaseError);
     await this.changed();
     return result;
   }
@@ -144,25 +159,30 @@ export class Outbox {
     this.entries.value = entries;
   }
 
-  private get mayGoOn(): boolean {
-    return !this.over.signal.aborted && this.world.tabs.isLeader.peek() && this.world.mayTry.peek();
+  private maySend(entry: OutboxEntry): boolean {
+    return !this.over.signal.aborted && this.world.mayTry.value && (this.world.tabs.isLeader.value || isInMemory(entry));
   }
 
   private async pump(): Promise<void> {
     if (this.isPumping) return;
     this.isPumping = true;
+    // Saved entries cannot be sent without the database, since their request_id is stored first. Entries in memory then pass them.
+    let isDatabaseUsable = true;
+    const isNext = (entry: OutboxEntry): boolean => this.maySend(entry) && isSendable(entry) && (isDatabaseUsable || isInMemory(entry));
     try {
-      while (this.mayGoOn) {
+      for (;;) {
         // From the store, not from what this tab last saw: another tab may have added or discarded.
         const entries = await this.world.store.list(this.world.account);
-        const next = entries.find(isSendable);
-        if (!next || !(await this.send(next))) break;
+        const next = entries.find(isNext);
+        const isSettled = next ? await this.send(next).catch(ignoreDatabaseError) : false;
+        if (isSettled === false) break;
+        if (isSettled === undefined) isDatabaseUsable = false;
       }
     } finally {
       this.isPumping = false;
     }
     // What changed while the last entry was being settled.
-    if (this.mayGoOn && this.entries.peek().some(isSendable)) {
+    if (this.entries.peek().some(isNext)) {
       await pause(kFirstPause_ms, this.over.signal);
       void this.pump();
     }
@@ -177,7 +197,7 @@ export class Outbox {
     for (let made = 0; ; ++made) {
       current = await this.claim(entry, own, progress);
       if (!current) return true;
-      if (!this.mayGoOn) break;
+      if (!this.maySend(current)) break;
       const attempt = await this.attempt(current, made, tried);
       if (attempt === 'committed') return true;
       if (this.over.signal.aborted) return false;

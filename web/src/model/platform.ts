@@ -3,8 +3,8 @@ import type { Transport } from '@connectrpc/connect';
 import { createConnectTransport } from '@connectrpc/connect-web';
 
 import { pageAddress } from '../api/nodes';
+import type { Databases } from './database';
 import { browserNotices, type Notices } from './notices';
-import type { Databases } from './store';
 
 // Strings by name, shared by all tabs of one origin; `onChange` tells of other tabs' changes.
 export interface KeyValue {

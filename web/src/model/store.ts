@@ -1,6 +1,9 @@
 // What outlives a reload, in IndexedDB: the outbox, and the last page of conversations for a start without a node.
-// Where there is no IndexedDB it lives as long as the page.
+// An outbox entry that IndexedDB does not accept is kept in the memory of its tab.
+import { computed, signal, type ReadonlySignal } from '@preact/signals';
+
 import type { Quoted } from './contract';
+import { Database, type Databases } from './database';
 import type { FileFacts } from './files/contract';
 
 // Stored beside its entry, which is written again at every step; they come and go in one transaction.
@@ -17,7 +20,7 @@ export interface OutboxFile extends FileFacts {
 }
 
 export interface OutboxEntry {
-  readonly sequence: number; // given by the store: the order of sending, over all tabs
+  readonly sequence: number; // given by the store: the order of sending, over all tabs; negative in memory
   readonly key: string; // of the message that shows it
   readonly account: string; // account ids as decimal strings: IndexedDB knows no bigint keys
   readonly recipient: string;
@@ -34,6 +37,9 @@ export interface OutboxEntry {
   readonly canRetry?: boolean;
 }
 
+// No other tab sees such an entry, and it is lost when its tab closes.
+export const isInMemory = ({ sequence }: Pick<OutboxEntry, 'sequence'>): boolean => sequence < 0;
+
 export type NewEntry = Omit<OutboxEntry, 'sequence'>;
 
 // What was there, and what is now. Undefined: nothing.
@@ -42,8 +48,10 @@ export interface Change {
   readonly after: OutboxEntry | undefined;
 }
 
+// `add` and `list` always succeed. The other methods reject with a DatabaseError while IndexedDB fails.
 export interface Store {
   readonly isShared: boolean; // by all tabs of this browser
+  readonly isFailing: ReadonlySignal<boolean>; // the saved outbox entries cannot be read or updated
   add(entry: NewEntry, attachments?: readonly Attachment[]): Promise<OutboxEntry>;
   attachments(key: string): Promise<readonly Attachment[]>;
   list(account: string): Promise<OutboxEntry[]>; // in the order of sending
@@ -54,8 +62,6 @@ export interface Store {
   forgetKept(account: string): Promise<void>; // what was read for it; the outbox stays
 }
 
-export type Databases = Pick<IDBFactory, 'open'>;
-
 const kDatabase = 'parley';
 const kVersion = 1; // a higher one would not open while a tab still runs an older page
 
@@ -63,40 +69,37 @@ const kVersion = 1; // a higher one would not open while a tab still runs an old
 const withFiles = (account: string): string => `${account}+files`;
 const attachmentsName = (key: string): string => `files.${key}`;
 
-export async function openStore(factory: Databases | undefined): Promise<Store> {
-  if (!factory) return new MemoryStore();
-  try {
-    return new DatabaseStore(await openDatabase(factory));
-  } catch {
-    return new MemoryStore();
-  }
+export function openStore(factory: Databases | undefined): Promise<Store> {
+  if (!factory) return Promise.resolve(new MemoryStore());
+  return Promise.resolve(new FallbackStore(new DatabaseStore(new Database(() => factory.open(kDatabase, kVersion), createSchema))));
 }
 
-function openDatabase(factory: Databases): Promise<IDBDatabase> {
-  return new Promise((resolve, reject) => {
-    const opening = factory.open(kDatabase, kVersion);
-    opening.onupgradeneeded = () => {
-      const outbox = opening.result.createObjectStore('outbox', { keyPath: 'sequence', autoIncrement: true });
-      outbox.createIndex('account', 'account');
-      opening.result.createObjectStore('kept');
-    };
-    opening.onsuccess = () => { resolve(opening.result); };
-    opening.onerror = () => { reject(opening.error ?? new Error('no database')); };
-  });
+function createSchema(database: IDBDatabase): void {
+  const outbox = database.createObjectStore('outbox', { keyPath: 'sequence', autoIncrement: true });
+  outbox.createIndex('account', 'account');
+  database.createObjectStore('kept');
+  // A tab may still be sending an entry of a database that was just cleared. Its sequence number must not be given to a new entry,
+  // so the numbers start at the current time.
+  const sequence = Date.now();
+  outbox.add({ sequence });
+  outbox.delete(sequence);
 }
 
-class DatabaseStore implements Store {
-  readonly isShared = true;
+class DatabaseStore {
+  constructor(private readonly database: Database) {}
 
-  constructor(private readonly database: IDBDatabase) {}
-
-  async add(entry: NewEntry, attachments: readonly Attachment[] = []): Promise<OutboxEntry> {
-    const sequence = await this.run('outbox', 'readwrite', (store) => {
-      if (!entry.files) return store.add(entry);
-      store.transaction.objectStore('kept').put(attachments, attachmentsName(entry.key));
-      return store.add({ ...entry, account: withFiles(entry.account) });
-    }, entry.files && ['kept']);
-    return { ...entry, sequence: Number(sequence) };
+  add(entry: NewEntry, attachments: readonly Attachment[] = []): Promise<OutboxEntry> {
+    const account = entry.files ? withFiles(entry.account) : entry.account;
+    return this.database.transact(['outbox', 'kept'], 'readwrite', (transaction) => {
+      const store = transaction.objectStore('outbox');
+      if (entry.files) transaction.objectStore('kept').put(attachments, attachmentsName(entry.key));
+      const adding = store.add({ ...entry, account });
+      // A first attempt may have been committed just before its connection closed. Then that copy counts.
+      const reading = store.index('account').getAll(account) as IDBRequest<OutboxEntry[]>;
+      const first = (): number => reading.result.find(({ key }) => key === entry.key)?.sequence ?? Number(adding.result);
+      reading.onsuccess = () => { if (first() !== adding.result) store.delete(adding.result); };
+      return () => ({ ...entry, sequence: first() });
+    });
   }
 
   async attachments(key: string): Promise<readonly Attachment[]> {
@@ -111,8 +114,7 @@ class DatabaseStore implements Store {
 
   // Read and written in one transaction: two tabs never overwrite each other.
   update(sequence: number, change: (entry: OutboxEntry) => OutboxEntry | undefined): Promise<Change> {
-    return new Promise((resolve, reject) => {
-      const transaction = this.database.transaction(['outbox', 'kept'], 'readwrite', { durability: 'strict' });
+    return this.database.transact(['outbox', 'kept'], 'readwrite', (transaction) => {
       const store = transaction.objectStore('outbox');
       const reading = store.get(sequence) as IDBRequest<OutboxEntry | undefined>;
       let result: OutboxEntry | undefined;
@@ -123,8 +125,7 @@ class DatabaseStore implements Store {
         if (!result) store.delete(sequence);
         else if (result !== reading.result) store.put(result);
       };
-      transaction.oncomplete = () => { resolve({ before: reading.result, after: result }); };
-      transaction.onabort = () => { reject(transaction.error ?? new Error('the outbox cannot be written')); };
+      return () => ({ before: reading.result, after: result });
     });
   }
 
@@ -141,18 +142,74 @@ class DatabaseStore implements Store {
     await this.run('kept', 'readwrite', (store) => store.delete(range));
   }
 
-  private run<T>(name: string, mode: IDBTransactionMode, act: (store: IDBObjectStore) => IDBRequest, others: readonly string[] = []): Promise<T> {
-    return new Promise((resolve, reject) => {
-      const transaction = this.database.transaction([name, ...others], mode, { durability: 'strict' });
+  private run<T>(name: string, mode: IDBTransactionMode, act: (store: IDBObjectStore) => IDBRequest): Promise<T> {
+    return this.database.transact([name], mode, (transaction) => {
       const request = act(transaction.objectStore(name));
-      transaction.oncomplete = () => { resolve(request.result as T); };
-      transaction.onabort = () => { reject(transaction.error ?? new Error(`${name} cannot be used`)); };
+      return () => request.result as T;
     });
+  }
+}
+
+// Saves entries in the database where possible, and otherwise in memory: the database may be unavailable or full, and a private
+// window of WebKit stores no Blobs. A saved entry never moves to memory, because another tab could then send it a second time.
+class FallbackStore implements Store {
+  readonly isShared = true;
+  readonly isFailing = computed(() => this.listFailed.value || this.entryFailed.value);
+  private readonly listFailed = signal(false);
+  private readonly entryFailed = signal(false);
+  private readonly memory = new MemoryStore();
+  private readonly lastListed = new Map<string, OutboxEntry[]>(); // by account; shown while the database cannot be read
+
+  constructor(private readonly saved: DatabaseStore) {}
+
+  async add(entry: NewEntry, attachments?: readonly Attachment[]): Promise<OutboxEntry> {
+    // Saved entries are sent first. So a text joins earlier texts in memory to stay behind them, and files join earlier files.
+    const mustFollow = (await this.memory.list(entry.account)).some(({ state, files }) => state !== 'failed' && !files === !entry.files);
+    const added = mustFollow ? undefined : await this.saved.add(entry, attachments).catch(() => undefined);
+    return added ?? this.memory.add(entry, attachments);
+  }
+
+  async attachments(key: string): Promise<readonly Attachment[]> {
+    const inMemory = await this.memory.attachments(key);
+    return inMemory.length > 0 ? inMemory : this.saved.attachments(key);
+  }
+
+  async list(account: string): Promise<OutboxEntry[]> {
+    const listed = await this.saved.list(account).catch(() => undefined);
+    this.listFailed.value = !listed;
+    if (listed) this.lastListed.set(account, listed);
+    if (listed?.length === 0) this.entryFailed.value = false;
+    return [...this.lastListed.get(account) ?? [], ...await this.memory.list(account)];
+  }
+
+  async update(sequence: number, change: (entry: OutboxEntry) => OutboxEntry | undefined): Promise<Change> {
+    if (isInMemory({ sequence })) return this.memory.update(sequence, change);
+    try {
+      const result = await this.saved.update(sequence, change);
+      this.entryFailed.value = false;
+      return result;
+    } catch (error) {
+      this.entryFailed.value = true;
+      throw error;
+    }
+  }
+
+  keep(name: string, bytes: Uint8Array): Promise<void> {
+    return this.saved.keep(name, bytes);
+  }
+
+  kept(name: string): Promise<Uint8Array | undefined> {
+    return this.saved.kept(name);
+  }
+
+  forgetKept(account: string): Promise<void> {
+    return this.saved.forgetKept(account);
   }
 }
 
 class MemoryStore implements Store {
   readonly isShared = false;
+  readonly isFailing = signal(false);
   private entries: OutboxEntry[] = [];
   private readonly bytes = new Map<string, Uint8Array>();
   private readonly attached = new Map<string, readonly Attachment[]>();
@@ -163,7 +220,7 @@ class MemoryStore implements Store {
   }
   add(entry: NewEntry, attachments: readonly Attachment[] = []): Promise<OutboxEntry> {
     this.attached.set(entry.key, attachments);
-    const added = { ...entry, sequence: ++this.sequence };
+    const added = { ...entry, sequence: --this.sequence };
     this.entries.push(added);
     return Promise.resolve(added);
   }

@@ -64,6 +64,7 @@ export class ConversationTimeline implements Timeline {
   readonly newLineBefore = signal<string | null>(null);
   readonly draft: Signal<string>;
   readonly tray: DraftTray;
+  readonly storageProblem;
   readonly peerId = signal<bigint | undefined>(undefined);
   private readonly window = signal(MessageWindow.empty);
   private readonly excerpt: Excerpt; // shown in place of the window, while it has one
@@ -95,6 +96,7 @@ export class ConversationTimeline implements Timeline {
     this.peer = signal(peer.name);
     this.draft = world.draft;
     this.tray = world.tray;
+    this.storageProblem = world.outbox.storageProblem;
     this.roomId = isRoom(peer.name) ? peer.conversationId : undefined;
     const readUpTo = computed(() => world.rooms.seat(this.roomId ?? 0n)?.readUpTo ?? kNewest);
     this.shown = new ShownMessages(world.account, world.outbox.keys, () => readUpTo.value, world.outbox.files);
@@ -506,15 +508,8 @@ export class ConversationTimeline implements Timeline {
     void this.jumpToNewest();
     const more = { ...(this.roomId !== undefined && { roomId: this.roomId.toString() }), ...(replyTo && { replyTo }) };
     const add = (attachments?: readonly Attachment[]) => this.world.outbox.add(this.peer.peek(), this.peerId.peek(), body, more, attachments);
-    if (hasFiles) {
-      void this.tray.handOver(add).then((isKept) => { if (!isKept) this.draft.value = body + this.draft.peek(); });
-      return;
-    }
-    add().catch(() => {
-      // It was not kept, so it was not sent: the text is given back.
-      this.draft.value = body;
-      this.error.value = 'The browser could not save this message, so it was not sent. Try again.';
-    });
+    if (hasFiles) void this.tray.handOver(add).then((isKept) => { if (!isKept) this.draft.value = body + this.draft.peek(); });
+    else void add();
   }
 
   retry(key: string): void {

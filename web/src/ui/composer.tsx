@@ -1,5 +1,5 @@
 // Where a message is written. The draft belongs to the model: it outlives this view, a reload and the node.
-import { useEffect, useLayoutEffect, useRef } from 'preact/hooks';
+import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { useAction } from './asking';
 import { exactNow } from './clock';
 import { IconButton, Problem } from './controls';
@@ -18,6 +18,8 @@ import { Quote } from './quote';
 import { useTeam } from './team';
 import { useView } from './view';
 
+const kProblemDelay_ms = 1_000;
+
 const isTouch = (): boolean => matchMedia('(pointer: coarse)').matches;
 
 function Note({ draft }: { readonly draft: string }) {
@@ -26,6 +28,16 @@ function Note({ draft }: { readonly draft: string }) {
   return size.kind === 'over'
     ? <span class="composer-note-over">Too long by {plural(size.overCharacters, 'character', 'characters')}. Send it in parts.</span>
     : <span>{plural(size.leftCharacters, 'character', 'characters')} left</span>;
+}
+
+// A message that is sent at once needs no warning, so a problem appears only after it has lasted.
+function StorageProblem({ text }: { readonly text: string | null }) {
+  const [shown, setShown] = useState<string>();
+  useEffect(() => {
+    const timer = setTimeout(() => { setShown(text ?? undefined); }, text === null ? 0 : kProblemDelay_ms);
+    return () => { clearTimeout(timer); };
+  }, [text]);
+  return <Problem text={shown} />;
 }
 
 function TaskLine({ task, cancel }: { readonly task: Task; readonly cancel: () => void }) {
@@ -118,6 +130,7 @@ export function Composer({ timeline, room, actions, rules }: MessageListProps) {
   };
   return (
     <form class="composer" aria-label="Write a message" onSubmit={(event) => { event.preventDefault(); send(); }}>
+      <StorageProblem text={timeline.storageProblem.value} />
       {task && saved.current === task && <Problem text={saving.problem} />}
       {task && <TaskLine task={task} cancel={endTask} />}
       {tray && <StagedFiles tray={tray} done={writeOn} />}

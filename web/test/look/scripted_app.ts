@@ -26,6 +26,7 @@ export class ScriptedTimeline implements Timeline {
   readonly error = signal<string | null>(null);
   readonly newLineBefore = signal<string | null>(null);
   readonly draft = signal('');
+  readonly storageProblem = signal<string | null>(null);
   readonly tray = new DraftTray(refuse);
   readonly seenIds: bigint[] = [];
   all: ShownMessage[] = [];
@@ -130,7 +131,7 @@ const refuse = (): Promise<Outcome<never>> => Promise.resolve({ ok: false, unkno
 // As at a node of the release before rooms.
 const team: Team = {
   me: 1n,
-  files: { picture: () => () => undefined, isGone: () => false, sentBytes: () => 0, hasStaged: () => false, address: refuse, shared: refuse, uploads: refuse, remove: refuse, space: refuse, setLimits: refuse, setPicture: refuse },
+  files: { picture: () => () => undefined, isGone: () => false, sentBytes: () => 0, hasStaged: () => false, address: refuse, knownAddress: () => undefined, shared: refuse, uploads: refuse, remove: refuse, space: refuse, setLimits: refuse, setPicture: refuse },
   people: { profile: () => undefined, show: () => () => undefined, refresh: () => undefined, describe: refuse },
   rooms: { isLoaded: signal(true), changes: signal(0), refresh: () => Promise.resolve(), browse: refuse, find: refuse, members: refuse, create: refuse, update: refuse, join: refuse, leave: refuse, mute: refuse, changeMembers: refuse },
   messages: { edit: refuse, retract: refuse, react: refuse, pin: refuse, story: refuse, pinned: refuse, search: refuse },

@@ -18,12 +18,20 @@ import { kChunkTimes } from './uplink';
 
 const kPageSize = 30;
 const kReadsAtOnce = 2;
+const kLinkLifetime_ms = 30 * 60_000; // Half of a ticket's hour. The rest is for playing or resuming the file.
 const kJpeg = 'image/jpeg';
 const methods = FileService.method;
 
 const isNotFound = (error: unknown): error is CallError => error instanceof CallError && error.reason === 'FILE_NOT_FOUND';
 
+interface Link {
+  readonly path: string; // with a ticket, which every node accepts
+  readonly token: string | undefined; // The ticket ends with this session.
+  readonly expires_ms: number;
+}
+
 export class ClusterFiles implements Files {
+  private readonly links = signal<ReadonlyMap<bigint, Link>>(new Map());
   private readonly gone = signal<ReadonlySet<bigint>>(new Set()); // as found out here: no event tells of it
   private readonly cache = new PictureCache();
   private readonly reads = new Slots(kReadsAtOnce);
@@ -63,7 +71,18 @@ export class ClusterFiles implements Files {
   }
 
   address(fileId: bigint) {
-    return answered(this.read(methods.getFile, { fileId }), ({ path }) => `${this.caller.nodes.pick()}/${path}`);
+    const { token } = this.caller;
+    const expires_ms = Date.now() + kLinkLifetime_ms;
+    return answered(this.read(methods.getFile, { fileId }), ({ path }) => {
+      const unexpired = [...this.links.peek()].filter(([, link]) => link.expires_ms > Date.now());
+      this.links.value = new Map(unexpired).set(fileId, { path, token, expires_ms });
+      return `${this.caller.nodes.pick()}/${path}`;
+    });
+  }
+
+  knownAddress(fileId: bigint): string | undefined {
+    const link = this.links.value.get(fileId);
+    return link && link.expires_ms > Date.now() && link.token === this.caller.token ? `${this.caller.nodes.pick()}/${link.path}` : undefined;
   }
 
   shared(conversationId: bigint, pageToken: string) {

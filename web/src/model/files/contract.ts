@@ -65,6 +65,7 @@ export interface Files {
   sentBytes(messageKey: string): number; // reads a signal
   hasStaged(): boolean; // some draft has files, which go with this tab
   address(id: bigint): Promise<Outcome<string>>; // at a node that has just answered
+  knownAddress(id: bigint): string | undefined; // from an earlier `address`, at the current node, until it expires; reads a signal
   shared(conversationId: bigint, page: string): Promise<Outcome<Listed<SharedFile>>>;
   uploads(page: string): Promise<Outcome<Listed<ShownFile>>>;
   remove(id: bigint): Promise<Outcome>;

@@ -11,7 +11,7 @@ export const isRaster = (mediaType: string): boolean => /^image\/(png|jpeg|gif|w
 
 export const showsInline = (file: FileFacts): boolean => file.previewBytes > 0 || (isRaster(file.mediaType) && file.sizeBytes <= kMostUnasked_bytes);
 
-export const opensInTab = ({ mediaType }: FileFacts): boolean => isRaster(mediaType) || /^(audio\/|video\/|text\/(?!html|xml)|application\/pdf$)/u.test(mediaType);
+export const opensInTab = ({ mediaType }: FileFacts): boolean => isRaster(mediaType) || /^(audio\/|video\/|text\/(?!html|xml)|application\/(ogg|pdf)$)/u.test(mediaType);
 
 // The text of a message that has none of its own.
 export const namesOf = (files: readonly FileFacts[] = []): string => files.map(({ name }) => name).join(', ');

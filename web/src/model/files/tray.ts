@@ -89,9 +89,6 @@ export class DraftTray implements Tray {
       await keep(items.map((item) => attachmentOf(item, keepsLocation)));
       for (const file of files) this.remove(file);
       return true;
-    } catch {
-      this.problems.value = ['Not sent: the browser has no room to keep these files, or one has changed since you chose it.'];
-      return false;
     } finally {
       this.change(files, () => ({ isLeaving: false }));
     }

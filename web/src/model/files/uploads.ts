@@ -4,6 +4,7 @@ import { signal } from '@preact/signals';
 
 import { pause, type Caller } from '../../api/caller';
 import { CallError, isSessionEnd } from '../../api/errors';
+import { DatabaseError, ignoreDatabaseError } from '../database';
 import { awaitsFiles } from '../outbox_steps';
 import { plainWords } from '../reading';
 import type { OutboxEntry, Store } from '../store';
@@ -44,8 +45,8 @@ export class Uploads {
     try {
       await this.uploadAll(entry, stop.signal);
     } catch (error) {
-      if (stop.signal.aborted || passes(error)) await pause(kAgain_ms, stop.signal);
-      else await this.fail(entry, error);
+      if (stop.signal.aborted || error instanceof DatabaseError || passes(error)) await pause(kAgain_ms, stop.signal);
+      else await this.fail(entry, error).catch(ignoreDatabaseError);
     }
     this.running.delete(entry.key);
     await this.onChanged(); // which leads here again if something is left to do

@@ -1,10 +1,12 @@
 // A file by its name and size, with the ways to open and to save it.
 import type { ComponentChildren } from 'preact';
+import { useEffect, useRef } from 'preact/hooks';
 import type { ShownFile } from '../../model/files/contract';
 import { opensInTab, sizeLabel } from '../../model/files/facts';
 import { useAction } from '../asking';
 import { DownloadIcon, FileIcon } from '../icons';
 import { useTeam } from '../team';
+import { useIsNear } from './picture';
 
 // Cut in the middle: the ending says what it is. A mark of direction could make "exe.pdf" of "fdp.exe".
 export function FileName({ name }: { readonly name: string }) {
@@ -12,9 +14,47 @@ export function FileName({ name }: { readonly name: string }) {
   return <b class="file-name" title={name}><bdi>{stem}</bdi>{ending}</b>;
 }
 
-// Never in this tab: should the node die just now, an error would take the page's place.
-function follow(address: string, saves: boolean): void {
-  Object.assign(document.createElement('a'), { href: address, target: '_blank', rel: 'noopener' }, saves && { href: `${address}&download`, download: '' }).click();
+const withDownload = (address: string, saves: boolean): string => (saves ? `${address}&download` : address);
+
+// The attributes of a file's links. WebKit opens a tab only while a click is being handled, so the address, which holds a ticket,
+// is fetched beforehand. A file never opens in this tab: if its node has just failed, an error page would replace the chat.
+function useFileLinks(file: ShownFile, isNear: boolean) {
+  const { files } = useTeam();
+  const { run, problem } = useAction();
+  const prefetch = (): void => { if (file.id !== 0n && !files.isGone(file) && files.knownAddress(file.id) === undefined) void files.address(file.id); };
+  useEffect(() => { if (isNear) prefetch(); }, [isNear, file.id]);
+
+  const openWhenKnown = (saves: boolean): void => {
+    run(async () => {
+      const tab = window.open();
+      if (!tab) return { ok: false, unknown: false, reason: 'TAB_BLOCKED', message: 'The browser blocked the new tab. Try again.' };
+      tab.opener = null;
+      const outcome = await files.address(file.id);
+      if (outcome.ok) tab.location.replace(withDownload(outcome.value, saves));
+      else tab.close();
+      return outcome;
+    });
+  };
+  const linkTo = (saves: boolean) => {
+    if (file.id === 0n) return { role: 'link', 'aria-disabled': true } as const;
+    const href = (): string => {
+      const address = files.knownAddress(file.id);
+      return address === undefined ? '#' : withDownload(address, saves);
+    };
+    // The ticket may have expired, or the node may have failed, since the link was rendered.
+    const update = ({ currentTarget }: { readonly currentTarget: HTMLAnchorElement }): void => { currentTarget.href = href(); prefetch(); };
+    const onClick = (event: MouseEvent & { readonly currentTarget: HTMLAnchorElement }): void => {
+      event.currentTarget.href = href();
+      if (files.knownAddress(file.id) !== undefined) {
+        run(() => files.address(file.id)); // finds out whether the file has been deleted
+        return;
+      }
+      event.preventDefault();
+      openWhenKnown(saves);
+    };
+    return { href: href(), target: '_blank', rel: 'noopener', ...(saves && { download: '' }), onClick, onFocus: update, onPointerEnter: update, onPointerDown: update };
+  };
+  return { linkTo, problem };
 }
 
 interface CardProps {
@@ -27,27 +67,23 @@ interface CardProps {
 
 export function FileCard({ file, note, active = true, picture, children }: CardProps) {
   const { files } = useTeam();
-  const { run, problem } = useAction();
+  const card = useRef<HTMLDivElement>(null);
+  const { linkTo, problem } = useFileLinks(file, useIsNear(card));
   const isGone = files.isGone(file);
   const opens = opensInTab(file);
   const size = sizeLabel(file.sizeBytes);
-  // The address is asked for at the click: it expires, and its node may be gone.
-  const getting = (saves: boolean) => ({
-    tabIndex: active ? 0 : -1,
-    disabled: file.id === 0n,
-    onClick: () => { run(() => files.address(file.id), (address) => { follow(address, saves); }); },
-  });
+  const tabIndex = active && file.id !== 0n ? 0 : -1;
   return (
-    <div class="file-card">
+    <div ref={card} class="file-card">
       {isGone ? <span class="file-gone" role={problem === undefined ? undefined : 'alert'}><FileIcon />This file was deleted.</span> : (
         <>
           {picture}
-          <button type="button" class="file-open" {...getting(!opens)}>
+          <a class="file-open" tabIndex={tabIndex} {...linkTo(!opens)}>
             <span class="vh">{opens ? 'Open' : 'Save'}</span>
             {!picture && <span class="file-icon"><FileIcon /></span>}
             <span><FileName name={file.name} /><small>{size}{note && ` · ${note}`}</small></span>
-          </button>
-          <button type="button" class="icon-button" aria-label={`Download ${file.name}`} data-tip="Download" {...getting(true)}><DownloadIcon /></button>
+          </a>
+          <a class="icon-button" aria-label={`Download ${file.name}`} data-tip="Download" tabIndex={tabIndex} {...linkTo(true)}><DownloadIcon /></a>
         </>
       )}
       {children}

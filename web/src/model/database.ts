@@ -1,0 +1,74 @@
+// A connection to an IndexedDB database that reopens itself. Browsers close connections at any time: Safari does so in background
+// tabs, and every browser does when the site's data is cleared.
+
+export type Databases = Pick<IDBFactory, 'open'>;
+
+// The database failed even on a new connection.
+export class DatabaseError extends Error {}
+
+// For `catch`, where the caller can go on without the database.
+export function ignoreDatabaseError(error: unknown): undefined {
+  if (error instanceof DatabaseError) return undefined;
+  throw error;
+}
+
+// Some versions of Safari never answer a request to open a database.
+const kOpenTimeout_ms = 5_000;
+
+export class Database {
+  private connection: Promise<IDBDatabase> | undefined;
+
+  constructor(
+    private readonly open: () => IDBOpenDBRequest,
+    private readonly createSchema: (database: IDBDatabase) => void,
+  ) {}
+
+  // Runs `act` in one transaction, and returns what its result function reads after the commit. `act` may run twice, even
+  // if the first transaction was committed.
+  async transact<T>(stores: readonly string[], mode: IDBTransactionMode, act: (transaction: IDBTransaction) => () => T): Promise<T> {
+    const attempt = async (): Promise<T> => {
+      const connection = this.connection ??= this.connect();
+      const database = await connection;
+      const ended = new AbortController();
+      try {
+        return await new Promise<T>((resolve, reject) => {
+          const transaction = database.transaction([...stores], mode, { durability: 'strict' });
+          const result = act(transaction);
+          transaction.oncomplete = () => { resolve(result()); };
+          transaction.onabort = () => { reject(transaction.error ?? new Error('the transaction was aborted')); };
+          // Chromium fires neither event for a transaction that is committing when the browser closes its connection.
+          database.addEventListener('close', () => { reject(new Error('the connection was closed')); }, { signal: ended.signal });
+        });
+      } catch (error) {
+        if (this.connection === connection) this.connection = undefined;
+        database.close();
+        throw error;
+      } finally {
+        ended.abort();
+      }
+    };
+    return attempt().catch(attempt).catch((cause: unknown) => { throw new DatabaseError('IndexedDB failed', { cause }); });
+  }
+
+  // After a timeout, operations fail at once until the browser answers.
+  private connect(): Promise<IDBDatabase> {
+    const opened = new Promise<IDBDatabase>((resolve, reject) => {
+      const opening = this.open();
+      opening.onupgradeneeded = () => { this.createSchema(opening.result); };
+      opening.onsuccess = () => { resolve(opening.result); };
+      opening.onerror = () => { reject(opening.error ?? new Error('the database cannot be opened')); };
+    });
+    return new Promise((resolve, reject) => {
+      const timer = setTimeout(() => { reject(new Error('the database did not open in time')); }, kOpenTimeout_ms);
+      opened.then((database) => {
+        // An open connection would block a tab that deletes or upgrades the database.
+        database.onversionchange = () => { database.close(); };
+        this.connection = opened;
+        resolve(database);
+      }, (cause: unknown) => {
+        this.connection = undefined;
+        reject(new Error('the database cannot be opened', { cause }));
+      }).finally(() => { clearTimeout(timer); });
+    });
+  }
+}
