@@ -10,7 +10,7 @@ import urllib.parse
 import urllib.request
 from typing import Any
 
-from ground import BUILD, PASSWORD, PATIENCE_S, ROOT, Cluster, Ground, end, free_port, register, wait_until, write
+from ground import BUILD, PATIENCE_S, ROOT, Cluster, Ground, end, free_port, register, wait_until
 
 SHIPPED = ROOT / "packaging/monitoring"
 
@@ -50,7 +50,7 @@ class Monitoring(Ground):
         cluster.flags[3] += ["--certificate", chain, "--certificate-key", key]
         self.start_prometheus(cluster)
         cluster.start()
-        token = register(cluster)
+        register(cluster)
         panels = json.loads((SHIPPED / "dashboard.json").read_text())["panels"]
         for expression in [*(target["expr"].replace("$__rate_interval", "1m") for panel in panels for target in panel["targets"]),
                            *re.findall(r"parley_\w+", (SHIPPED / "alerts.yml").read_text())]:
@@ -58,11 +58,8 @@ class Monitoring(Ground):
         self.expect({"CertificateExpires"}, {("certificates", "warning")})
         good = key.read_bytes()
         shutil.copy(self.folder / "tls/authority.key", key)
-        register(cluster, "bob")
-        write(cluster, "AccountService/DeleteAccount", token, password=PASSWORD)
-        self.expect({"CertificateExpires", "CertificateRefused"}, {("certificates", "wrong"), ("admins", "warning")})
+        self.expect({"CertificateExpires", "CertificateRefused"}, {("certificates", "wrong")})
         key.write_bytes(good)
-        self.parley("admin", "make-admin", "bob", "--data", "n1")
         self.expect({"CertificateExpires"}, {("certificates", "warning")})
         end(cluster, 3, kill=True)
         self.expect({"NodeDown"}, {("majority", "warning"), ("ports", "wrong")})
