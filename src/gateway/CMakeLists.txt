@@ -27,7 +27,7 @@ parley_library(parley_gateway
     http1_connection.cc http2_connection.cc http2_stream.cc listen.cc loop.cc metrics.cc origins.cc page.cc
     peer_link.cc peer_links.cc peer_port.cc peer_transport.cc reflection.cc refusals.cc request_reader.cc router.cc
     socket.cc stream_feed.cc core_on_loop.cc tls_gate.cc client_address.cc downloads.cc file_headers.cc
-    gzip.cc request_decoder.cc unary_call.cc worker_pool.cc
+    gzip.cc request_decoder.cc unary_call.cc worker_pool.cc https_redirect.cc
     ${CMAKE_CURRENT_BINARY_DIR}/page/embedded_page.cc
   DEPENDS parley_service parley_node parley_tls parley_proto Boost::headers PkgConfig::nghttp2 prometheus-cpp::core PkgConfig::sodium
     spdlog::spdlog fmt::fmt ZLIB::ZLIB)
