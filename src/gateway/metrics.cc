@@ -84,6 +84,8 @@ void add_node(Snapshot& out, const node::NodeStatus& status) {
             status.differing_nodes);
   out.gauge("parley_disk_full", "1: too little is free on this node's disk for new writes.",
             status.is_disk_full ? 1 : 0);
+  out.gauge("parley_file_disk_full", "1 if this node's disk has too little free space to store more files.",
+            status.is_blob_disk_full ? 1 : 0);
   out.gauge("parley_lacking_chunks",
             "Chunks of files that this node should have, and has not; about so many.",
             static_cast<double>(status.lacking_blobs));

@@ -12,7 +12,7 @@
 #include "gateway/connect.h"
 #include "gateway/file_headers.h"
 #include "gateway/request_decoder.h"
-#include "service/readiness.h"
+#include "node/readiness.h"
 #include "service/refusals.h"
 
 namespace parley::gateway {
@@ -138,7 +138,7 @@ void Router::serve(const RoutedTo& to) {
   to_.emplace(to);
   downloads_.emplace(to.service, to.node, loop_, options_.limits.max_downloads);
   origins_.emplace(to.own);
-  health_->begin_serving([&node = to.node] { return service::why_not_ready(node.status()).empty(); });
+  health_->begin_serving([&node = to.node] { return node::why_not_ready(node.status()).empty(); });
   for (auto& [weak, request] : std::exchange(waiting_, {})) {
     if (const auto exchange = weak.lock()) {
       handle(exchange, std::move(request));
@@ -424,7 +424,7 @@ Response Router::look_up(const Request& request) {
 
 Response Router::ready() const {
   const node::NodeStatus status = to_->node.status();
-  auto reasons = service::why_not_ready(status);
+  auto reasons = node::why_not_ready(status);
   const bool is_ready = reasons.empty();
   if (!status.alarm.empty()) {
     reasons.push_back(status.alarm);

@@ -27,6 +27,7 @@
 #include "gateway/loop.h"
 #include "gateway/metrics.h"
 #include "gateway/peer_transport.h"
+#include "node/readiness.h"
 #include "node/replica.h"
 #include "parleyd/certificates.h"
 #include "parleyd/cluster_memory.h"
@@ -38,7 +39,6 @@
 #include "parleyd/reset.h"
 #include "parleyd/service_manager.h"
 #include "parleyd/survivor.h"
-#include "service/readiness.h"
 #include "service/service.h"
 #include "wal/file_system.h"
 
@@ -98,7 +98,7 @@ class Rounds {
       certificates_.look_after();
       // Only while the thread of connections and consensus gets round to something.
       if (has_turned_->exchange(false)) {
-        const auto reasons = service::why_not_ready(node_.status());
+        const auto reasons = node::why_not_ready(node_.status());
         tell_manager_alive(reasons.empty() ? "ready" : reasons.front());
         loop_.post([has_turned = has_turned_] { *has_turned = true; });
       }
