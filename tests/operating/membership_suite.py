@@ -1,0 +1,161 @@
+#!/usr/bin/env python3
+"""Machines that are set up as the manual says: joining, lost data folders, changed addresses, and status figures."""
+import json
+import shutil
+import ssl
+import subprocess
+import time
+import unittest
+from pathlib import Path
+
+from ground import BUILD, PATIENCE_S, Cluster, Ground, free_port, inbox, logged, register, send, wait_until
+
+
+class Machines(Cluster):
+    """Only the nodes in `joins` have a join address, and no node has a --cluster list."""
+
+    def __init__(self, folder: Path, count: int, has_config: bool) -> None:
+        super().__init__(BUILD, folder, count)
+        self.has_config = has_config
+        self.joins = set(self.ids) - {1}
+
+    def data(self, node: int) -> Path:
+        return self.folder / f"n{node}"
+
+    def launch(self, node: int, *flags: str) -> None:
+        settings = {"id": node, "data": str(self.data(node)), "client": f"127.0.0.1:{self.client[node]}",
+                    "peer": f"127.0.0.1:{self.peer[node]}", "http": f"127.0.0.1:{self.http[node]}"}
+        if node in self.joins:
+            settings["join"] = f"127.0.0.1:{self.peer[1]}"
+        if self.tls:
+            settings["tls"] = str(self.folder / f"tls{node}")
+        arguments = [f"--{key}={value}" for key, value in settings.items()]
+        if self.has_config:
+            config = self.folder / f"n{node}.toml"
+            config.write_text("".join(f"{key} = {json.dumps(value)}\n" for key, value in settings.items()))
+            arguments = ["--config", str(config)]
+        with self.log_file(node).open("wb") as log:
+            self.running[node] = subprocess.Popen([BUILD / "parleyd", *arguments, *flags], stdout=log, stderr=log)
+
+    def wait_until_ready(self, *nodes: int) -> None:
+        wait_until(lambda: all(self.is_ready(node) for node in nodes), f"nodes {nodes} are ready", 60)
+
+
+class Membership(Ground):
+    def machines(self, count: int, kind: str) -> Machines:
+        """Starts only the first machine. `kind` says where the settings are: "tls", "config" or "flags"."""
+        folder = self.folder / kind
+        folder.mkdir()
+        machines = self.enterContext(Machines(folder, count, has_config=kind == "config"))
+        if kind == "tls":
+            self.parley("cluster", "init-tls", folder / "tls1")
+            machines.tls = ssl.create_default_context(cafile=folder / "tls1/authority.crt")
+        machines.launch(1)
+        machines.wait_until_ready(1)
+        return machines
+
+    def add_others(self, machines: Machines) -> None:
+        for node in machines.ids[1:]:
+            if machines.tls:
+                code = self.parley("cluster", "code", machines.folder / "tls1")
+                self.parley("cluster", "join-tls", machines.folder / f"tls{node}", f"127.0.0.1:{machines.peer[1]}", code)
+            machines.launch(node)
+        machines.wait_until_ready(*machines.ids)
+        if len(machines.ids) > 2:
+            wait_until(lambda: all([each["suffrage"] for each in self.status(machines, node)["nodes"]]
+                                   == ["SUFFRAGE_VOTER"] * len(machines.ids) for node in machines.ids), "all nodes vote")
+
+    def status(self, machines: Machines, node: int) -> dict:
+        return json.loads(self.parley("--json", "cluster", "status", "--data", machines.data(node)))
+
+    def assert_waits_without_a_cluster(self, machines: Machines, node: int) -> None:
+        log = machines.log_file(node)
+        wait_until(lambda: "listening: " in log.read_text() or "ready: " in log.read_text(), "the node has started")
+        self.assertNotIn("ready: ", log.read_text())
+        self.assertIn(b"no cluster yet", machines.request(node, "GET", "/readyz")[2])
+
+    def test_a_wiped_first_machine_that_starts_before_the_others_rejoins_them(self) -> None:
+        # The three kinds run side by side, because each cluster waits five seconds for the old member.
+        clusters = [self.machines(3, kind) for kind in ("tls", "config", "flags")]
+        tokens = []
+        for machines in clusters:
+            self.add_others(machines)
+            tokens.append(register(machines))
+            send(machines, tokens[-1], ["before the wipe"])
+            machines.stop()
+            shutil.rmtree(machines.data(1))
+            machines.launch(1)
+            self.assert_waits_without_a_cluster(machines, 1)
+            machines.launch(2)
+            machines.launch(3)
+        for machines, token in zip(clusters, tokens):
+            machines.wait_until_ready(1)
+            self.assertEqual(inbox(machines, token, 1), ["before the wipe"])
+
+    def test_an_enrolled_machine_joins_without_a_join_line_and_nobody_logs_a_warning(self) -> None:
+        machines = self.machines(2, "tls")
+        machines.joins.clear()
+        self.add_others(machines)
+        self.assertEqual(self.status(machines, 2)["clusterId"], self.status(machines, 1)["clusterId"])
+        self.assert_no_warning(machines)
+        self.assertIn("voters: 1 of 2 nodes, and none of them may fail now",
+                      self.parley("cluster", "status", "--data", machines.data(1)))
+
+    def assert_no_warning(self, machines: Machines) -> None:
+        for node in machines.ids:
+            # A busy test machine can really stall a disk.
+            self.assertEqual([line for line in machines.log_file(node).read_text().splitlines()
+                              if ("warning" in line or "is refused" in line) and "disk is stalled" not in line], [])
+
+    def test_a_single_server_without_its_disk_starts_over_only_when_told_to(self) -> None:
+        machines = self.machines(1, "config")
+        seen = {self.status(machines, 1)["clusterId"]}
+        for flag in ("--bootstrap", "--reset"):
+            machines.stop()
+            machines.data(1).rename(machines.folder / f"unmounted{flag}")
+            machines.launch(1)
+            logged(machines, 1, "Check that the data disk is mounted")
+            self.assertEqual(machines.running.pop(1).wait(PATIENCE_S), 1)
+            machines.launch(1, flag)
+            machines.wait_until_ready(1)
+            seen.add(self.status(machines, 1)["clusterId"])
+        self.assertEqual(len(seen), 3)
+
+    def test_reset_starts_a_new_cluster_only_once_every_member_is_empty(self) -> None:
+        machines = self.machines(2, "config")
+        self.add_others(machines)
+        self.assert_no_warning(machines)
+        old_id = self.status(machines, 1)["clusterId"]
+        machines.stop()
+        machines.launch(1, "--reset")
+        self.assert_waits_without_a_cluster(machines, 1)
+        machines.launch(2, "--reset")
+        machines.wait_until_ready(1, 2)
+        self.assertNotEqual(self.status(machines, 2)["clusterId"], old_id)
+
+    def test_a_moved_cluster_meets_through_a_follower_and_followers_see_each_other(self) -> None:
+        machines = self.machines(3, "flags")
+        self.add_others(machines)
+        machines.stop()
+        for ports in (machines.client, machines.peer, machines.http):
+            ports.update({node: free_port() for node in machines.ids})
+        machines.launch(1)
+        machines.launch(3)
+        machines.wait_until_ready(1, 3)
+
+        def third_leads() -> bool:
+            self.parley("cluster", "transfer", 3, "--data", machines.data(1), code=None)
+            return self.status(machines, 1)["leaderId"] == 3
+        wait_until(third_leads, "node 3 leads")
+        machines.launch(2)
+        machines.wait_until_ready(2)
+
+        def silence_s() -> float:
+            return next(each for each in self.status(machines, 1)["nodes"] if each["id"] == 2).get("lastContactMs", 1e9) / 1_000
+        for _ in range(2):  # the first contact may belong to the start of the connection
+            since = time.monotonic()
+            wait_until(lambda: time.monotonic() - since > silence_s(), "one follower hears the other", 20)
+
+
+if __name__ == "__main__":
+    unittest.main()
