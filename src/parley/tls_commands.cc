@@ -43,6 +43,13 @@ ExitCode tell_authority(const Session& session, const std::string& folder, const
 }
 
 ExitCode init_tls(const Session& session, const TlsWords& words) {
+  // A machine without a battery-backed clock starts in the past until NTP has set the time.
+  constexpr std::time_t kStartOf2025_s = 1'735'689'600;
+  if (std::time(nullptr) < kStartOf2025_s) {
+    return fail_tls(session,
+                    "this machine's clock shows a date before 2025, so the authority would get wrong dates; "
+                    "set the clock first (timedatectl set-ntp true)");
+  }
   const auto made = tls::Authority::make(words.domains, std::time(nullptr));
   if (!made) {
     return session.fail_usage("--domain: " + made.error());

@@ -90,6 +90,7 @@ class Certificates(Ground):
         self.assertEqual(self.check_config(0), "")
 
     def test_check_config_verifies_the_dates_of_the_cluster_authority(self) -> None:
+        self.assertIn("set the clock", self.command("faketime", "1970-01-02", BUILD / "parley", "cluster", "init-tls", "tls", code=1))
         self.command("faketime", "-f", "+1y", BUILD / "parley", "cluster", "init-tls", "tls")
         self.assertIn("tls/authority.crt is not valid yet", self.check_config(1, ("--tls", "tls")))
 
