@@ -386,7 +386,8 @@ HttpCounts Doorway::counts() const {
           .is_tls_only = state_->encryption.is_demanded(),
           .certificate_expires_unix_s =
               keyring ? std::optional(keyring->for_clients().own().expires_unix_s) : std::nullopt,
-          .is_certificate_refused = keyring && keyring->are_files_refused()};
+          .is_certificate_refused = keyring && keyring->are_files_refused(),
+          .certificate_problem = std::string(keyring ? tls::name_of(keyring->problem().kind) : "")};
 }
 
 void Doorway::drain(std::function<void()> all_gone) {

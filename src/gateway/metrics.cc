@@ -158,6 +158,9 @@ void add_load(Snapshot& out, const service::ServiceLoad& load, const HttpCounts&
     out.gauge("parley_certificate_refused",
               "1: the files of --certificate are of no use; the one before is shown.",
               http.is_certificate_refused ? 1 : 0);
+    out.gauge("parley_certificate_problem",
+              "Always 1. The label says why clients may reject the certificate in use.", 1, "kind",
+              http.certificate_problem);
   }
   for (const auto& [status, count] : http.answers) {
     out.counter("parley_http_answers_total", "Answers over HTTP, by status.", static_cast<double>(count),

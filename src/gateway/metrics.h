@@ -29,6 +29,7 @@ struct HttpCounts {
   bool is_tls_only = false;
   std::optional<std::int64_t> certificate_expires_unix_s;
   bool is_certificate_refused = false;
+  std::string certificate_problem;  // the name of a tls::ProblemKind
   std::chrono::nanoseconds longest_loop_stall{0};
 };
 

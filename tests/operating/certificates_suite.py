@@ -75,6 +75,15 @@ class Certificates(Ground):
         renewed = self.install()
         wait_until(lambda: shown() == renewed, "the good renewal is in use")
 
+    def test_doctor_reports_what_clients_reject(self) -> None:
+        self.install(issuer="expired-issuer")
+        self.start_node()
+        self.expect_doctor("wrong", "chain that clients reject")
+        self.install(with_issuer=False)
+        self.expect_doctor("warning", "without its issuer")
+        self.install()
+        self.expect_doctor("ok", "")
+
     @needs_root
     def test_check_config_as_root_reads_the_files_as_the_service(self) -> None:
         self.folder.chmod(0o755)
@@ -89,10 +98,15 @@ class Certificates(Ground):
         (self.folder / "key.pem").chmod(0o640)
         self.assertEqual(self.check_config(0), "")
 
-    def test_check_config_verifies_the_dates_of_the_cluster_authority(self) -> None:
+    def test_the_dates_of_the_cluster_authority_are_checked(self) -> None:
         self.assertIn("set the clock", self.command("faketime", "1970-01-02", BUILD / "parley", "cluster", "init-tls", "tls", code=1))
         self.command("faketime", "-f", "+1y", BUILD / "parley", "cluster", "init-tls", "tls")
         self.assertIn("tls/authority.crt is not valid yet", self.check_config(1, ("--tls", "tls")))
+        cluster = self.cluster(1)
+        cluster.flags[1] = ["--tls", self.folder / "tls"]
+        cluster.launch(1)
+        logged(cluster, 1, "ready: ")
+        self.expect_doctor("wrong", "cluster authority")
 
 
 if __name__ == "__main__":
