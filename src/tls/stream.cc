@@ -30,10 +30,7 @@ const BIO_METHOD* socket_method() {
         BIO_meth_new(BIO_get_new_index() | BIO_TYPE_SOURCE_SINK, "socket without signals");
     must(made != nullptr);
     BIO_meth_set_read_ex(made, [](BIO* bio, char* into, std::size_t size, std::size_t* moved) {
-      std::optional<int>& receives_left = socket_of(bio).receives_left;
-      const bool may_receive = !receives_left || --*receives_left >= 0;
-      const base::Moved got =
-          may_receive ? base::moved(::recv(socket_of(bio).number, into, size, 0)) : base::Moved();
+      const base::Moved got = base::moved(::recv(socket_of(bio).number, into, size, 0));
       socket_of(bio).is_drained = got.bytes == 0;
       return tell_moved(bio, got, BIO_FLAGS_READ, moved);
     });
@@ -150,11 +147,7 @@ base::Moved Stream::read(std::span<char> into) {
   while (!failure_ && has_unread_ && all_bytes < into.size()) {
     std::size_t size_bytes = 0;
     socket_.is_drained = false;
-    // OpenSSL returns only when it has data, so a peer that sends nothing but key updates could keep this
-    // thread for ever. Two receives are enough for any record that has arrived.
-    socket_.receives_left = 2;
     const int result = SSL_read_ex(ssl_.get(), into.data() + all_bytes, into.size() - all_bytes, &size_bytes);
-    socket_.receives_left.reset();
     all_bytes += size_bytes;
     const Handshake state = result == 1 ? Handshake::done : judge(result);
     has_unread_ = state == Handshake::failed || (!socket_.is_drained && state != Handshake::wants_to_write &&

@@ -60,8 +60,7 @@ class Stream {
 
   struct Socket {
     int number = -1;
-    bool is_drained = false;           // at the last read: what OpenSSL holds is only a part of a record
-    std::optional<int> receives_left;  // in the current call to OpenSSL; empty means no limit
+    bool is_drained = false;  // at the last read: what OpenSSL holds is only a part of a record
   };
 
  private:

@@ -1,12 +1,10 @@
 #include <gtest/gtest.h>
-#include <openssl/ssl.h>
 #include <poll.h>
 #include <sys/socket.h>
 
 #include <algorithm>
 #include <array>
 #include <ctime>
-#include <memory>
 #include <random>
 
 #include "base/descriptor.h"
@@ -85,38 +83,6 @@ TEST_F(Tls, ANodeRenewsItsCertificateWhereverItsClockWas) {
     EXPECT_TRUE(Pair(keyring->for_peers(), keyring->for_peers()).is_secured);
     EXPECT_TRUE(Pair(keyring->for_clients(), believer_).is_secured);
   }
-}
-
-TEST_F(Tls, OneReadDoesNotWorkThroughAFloodOfKeyUpdates) {
-  const auto sockets = narrow_sockets();
-  Stream server(*Context::serving(authority_.certify(kNode, {}, now_s_)), sockets[0].number());
-  const std::unique_ptr<SSL_CTX, void (*)(SSL_CTX*)> context(SSL_CTX_new(TLS_client_method()), SSL_CTX_free);
-  const std::unique_ptr<SSL, void (*)(SSL*)> client(SSL_new(context.get()), SSL_free);
-  SSL_set_fd(client.get(), sockets[1].number());
-  Handshake state = Handshake::wants_to_read;
-  for (int turn = 0; turn < 10; ++turn) {
-    SSL_connect(client.get());
-    state = server.shake_hands();
-  }
-  ASSERT_EQ(state, Handshake::done);
-  // The records are collected and sent together, because the socket takes only few small writes.
-  BIO* const records = BIO_new(BIO_s_mem());
-  SSL_set0_wbio(client.get(), records);
-  for (int i = 0; i < 2'000; ++i) {
-    ASSERT_EQ(SSL_key_update(client.get(), SSL_KEY_UPDATE_NOT_REQUESTED), 1);
-    ASSERT_EQ(SSL_do_handshake(client.get()), 1);
-  }
-  ASSERT_EQ(SSL_write(client.get(), "hello", 5), 5);
-  std::string flood(BIO_ctrl_pending(records), '\0');
-  ASSERT_GT(BIO_read(records, flood.data(), static_cast<int>(flood.size())), 0);
-  ASSERT_EQ(::send(sockets[1].number(), flood.data(), flood.size(), 0), std::ssize(flood));
-  std::array<char, 16> buffer{};
-  int reads = 1;
-  while (reads < 100 && server.read(buffer).bytes == 0) {
-    ++reads;
-  }
-  EXPECT_GT(reads, 1);
-  EXPECT_STREQ(buffer.data(), "hello");
 }
 
 // The reader reads only when an event loop would wake it.
