@@ -64,7 +64,7 @@ class Keeper {
   Patrol patrol_{store_, finder_, ports_};
   CatchUp catch_up_{patrol_};
   std::map<AskId, Survey> surveys_;
-  AskId catch_up_survey_;                // none unless the catch-up has asked the peers
+  AskId catch_up_survey_;                // the key in surveys_ of the catch-up's survey, if any
   std::deque<FreshCheck> fresh_checks_;  // the latest ones, oldest first
 };
 

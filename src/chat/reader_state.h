@@ -20,7 +20,7 @@
 namespace parley::chat {
 
 struct Reader::State {
-  // A page asks for a few hundred accounts; the store keeps nothing from one snapshot to the next.
+  // Enough for the accounts in one page of results. Cached rows last for one snapshot only.
   static constexpr std::size_t kCacheRows = 2'000;
 
   State(std::unique_ptr<SQLite::Database> opened, const FormatLimits& with)

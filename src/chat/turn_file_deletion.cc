@@ -64,7 +64,7 @@ void Turn::delete_file(const FileRow& row, AccountId actor, const RequestKey* re
 void Turn::remove_file_name(MessageId id, FileId file) {
   const auto message = store_.messages.find(id);
   if (!message) {
-    return;  // the holder is an account, a room, or a message that has been erased
+    return;  // the file is an account's or a room's picture, or its message has been erased
   }
   const std::vector<File> files = store_.files.used_by(holder(id));
   if (const std::string body = without_file_name(message->body, files, file); body != message->body) {

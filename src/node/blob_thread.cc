@@ -155,7 +155,7 @@ void BlobThread::on_link_changed() {
 
 void BlobThread::on_status(const NodeStatus& status, std::optional<std::uint32_t> age_ms) {
   if (readiness_.observe(status, age_ms)) {
-    post([] {});  // the step after each task takes the request
+    post([] {});  // wakes the blob thread, so that step() starts the requested catch-up
   }
 }
 

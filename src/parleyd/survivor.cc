@@ -35,9 +35,8 @@ void tell(const Options& options, const node::Survival& survival) {
         place.index.value() - survival.end.value(), is_own ? "" : " with it");
   }
   fmt::print(
-      "Whatever the others acknowledged after that is lost, and so are recent files that had not reached "
-      "this "
-      "node.\n");
+      "Writes that the other nodes acknowledged after this node's last entry are lost, "
+      "and so are recent files that had not reached this node.\n");
   std::fflush(stdout);
 }
 

@@ -1,5 +1,5 @@
-// EventViews converts and serializes an event once for all watchers who see it alike. Watchers receive one
-// event after the other, in account order, so only the latest event and viewer need caching. Thread-safe.
+// EventViews serializes an event once for all watchers that get the same bytes. Each event goes to all its
+// watchers, ordered by account, before the next, so one shared and one personal view are cached. Thread-safe.
 #pragma once
 
 #include <mutex>
