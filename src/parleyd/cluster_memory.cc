@@ -6,6 +6,7 @@
 
 #include <algorithm>
 #include <filesystem>
+#include <functional>
 #include <system_error>
 #include <utility>
 
@@ -53,12 +54,16 @@ bool would_bootstrap_alone(const Options& options) { return options.cluster.size
 }  // namespace
 
 ClusterMemory::ClusterMemory(const Options& options) : options_(options) {
-  const std::vector<std::string> paths = all_record_paths(options);
-  const auto found = std::ranges::find_if(paths, record_exists);
-  if (found == paths.end()) {
+  std::vector<std::string> paths = all_record_paths(options);
+  std::erase_if(paths, std::not_fn(record_exists));
+  if (paths.empty()) {
     return;
   }
-  found_path_ = *found;
+  // A run as root may have left a copy in a place where the service cannot update it.
+  found_path_ = *std::ranges::max_element(paths, {}, [](const std::string& path) {
+    std::error_code ignored;
+    return std::filesystem::last_write_time(path, ignored);
+  });
   auto record = base::read_membership_record(found_path_);
   record_ = record.value_or(base::MembershipRecord());
   // A node with --join never bootstraps, and may be moving to another cluster.
@@ -100,8 +105,9 @@ void ClusterMemory::decide() {
 
 std::string ClusterMemory::refusal(const std::string& evidence) const {
   return fmt::format(
-      "{} holds no data, but {}. Check that the data disk is mounted and that --data is right, or restore a "
-      "backup with --restore. {}",
+      "{} holds no data, but {}. Check that the data disk is mounted and that --data is right, or stop the "
+      "service and "
+      "restore a backup with --restore. {}",
       options_.data_folder, evidence, kHowToStartOver);
 }
 
@@ -143,8 +149,7 @@ void ClusterMemory::update(const node::NodeStatus& status) {
   if (!store() && would_bootstrap_alone(options_) && record_.size() > 1) {
     spdlog::warn(
         "cannot write {}, so this node would start a new chat if it lost its data; name another member's "
-        "peer "
-        "address with --join to prevent that",
+        "peer address with --join to prevent that",
         all_record_paths(options_).front());
   }
 }

@@ -157,11 +157,21 @@ std::expected<std::string, std::string> set_data_folder_aside(wal::FileSystem& f
   if (entries->paths.empty()) {
     return {};
   }
-  const auto aside = move_aside(files, path, entries->paths);
+  // The blobs move first. If they stayed behind after a failure, a new state would delete them as unused.
+  std::vector<fs::path> paths = entries->paths;
+  std::ranges::stable_partition(
+      paths, [](const fs::path& entry) { return entry.parent_path().filename() == blobs::kFolder; });
+  const auto aside = move_aside(files, path, paths);
   if (!aside) {
     return std::unexpected(aside.error());
   }
   return aside->string();
+}
+
+bool is_unused_data_folder(const std::string& path) {
+  std::error_code ignored;
+  return !fs::exists(fs::path(path) / "log", ignored) &&
+         !fs::exists(fs::path(path) / node::kJoinsFile, ignored);
 }
 
 std::uint64_t file_system_type(const std::string& path) {

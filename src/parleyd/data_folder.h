@@ -27,4 +27,7 @@ namespace parley::parleyd {
 // lock reaches them. Nothing: it is this machine's own.
 [[nodiscard]] std::optional<std::string> shared_folder_warning(const std::string& path, std::uint64_t type);
 
+// Whether the folder has neither a log nor a note that its node is about to rejoin a cluster.
+[[nodiscard]] bool is_unused_data_folder(const std::string& path);
+
 }  // namespace parley::parleyd

@@ -1,5 +1,6 @@
 #include "parleyd/folder_owner.h"
 
+#include <fmt/format.h>
 #include <grp.h>
 #include <linux/securebits.h>
 #include <pwd.h>
@@ -26,18 +27,24 @@ std::optional<FolderOwner> other_owner_of(const std::string& folder) {
 }
 
 // Unlike a chown afterwards, this leaves no file of root's behind if the process is killed.
-std::expected<void, std::string> create_files_as(const FolderOwner& owner) {
+void create_files_as_owner_of(const std::string& data_folder) {
+  const auto owner = other_owner_of(data_folder);
+  struct stat log{};
+  // A log that belongs to root shows that the node normally runs as root, as it may in a container.
+  if (!owner || (::stat((data_folder + "/log").c_str(), &log) == 0 && log.st_uid == 0)) {
+    return;
+  }
   // Without this bit setfsuid() drops root's file permissions. If a container forbids setting the bit, the
   // process continues with the owner's permissions.
   ::prctl(PR_SET_SECUREBITS, ::prctl(PR_GET_SECUREBITS) | SECBIT_NO_SETUID_FIXUP);
-  ::setfsgid(owner.group);
-  ::setfsuid(owner.user);
+  ::setfsgid(owner->group);
+  ::setfsuid(owner->user);
   // setfsuid() reports no errors, but returns the previous value.
-  if (std::cmp_not_equal(static_cast<uid_t>(::setfsuid(owner.user)), owner.user)) {
-    return std::unexpected("cannot create files as " + owner.name +
-                           ", who owns the data folder; run parleyd as that user");
+  if (std::cmp_not_equal(static_cast<uid_t>(::setfsuid(owner->user)), owner->user)) {
+    fmt::print(stderr,
+               "warning: {} belongs to {}, but new files in it will belong to root; run parleyd as {}\n",
+               data_folder, owner->name, owner->name);
   }
-  return {};
 }
 
 std::expected<void, std::string> switch_user(const FolderOwner& owner) {

@@ -19,9 +19,10 @@ struct FolderOwner {
 // Returns the owner of `folder` if this process runs as root and the folder belongs to another user.
 [[nodiscard]] std::optional<FolderOwner> other_owner_of(const std::string& folder);
 
-// Files that the process creates from now on belong to `owner`. The process keeps root's permissions, so it
-// can still read a backup that belongs to root.
-[[nodiscard]] std::expected<void, std::string> create_files_as(const FolderOwner& owner);
+// If root runs this process on another user's folder, files that it creates from now on belong to that user.
+// The process keeps root's permissions, so it can still read a backup that belongs to root. Prints a warning
+// if the system does not allow this.
+void create_files_as_owner_of(const std::string& data_folder);
 
 // Gives up root's permissions permanently, and takes those of `owner` and the owner's groups.
 [[nodiscard]] std::expected<void, std::string> switch_user(const FolderOwner& owner);

@@ -273,6 +273,10 @@ std::optional<int> run(const Options& options) {
     }
   }
   ClusterMemory memory(options);
+  // Opening the folder would create a log, and --restore refuses a folder that has one.
+  if (!memory.guard().refusal.empty() && is_unused_data_folder(options.data_folder)) {
+    return fail(memory.guard().refusal);
+  }
   auto replica = node::Replica::open(replica_options(options, memory, loop), *files, **transport);
   if (!replica) {
     return fail(replica.error());
@@ -292,6 +296,7 @@ std::optional<int> run(const Options& options) {
   (*gateway)->stop(kGrace);
   (*replica)->stop();
   (*transport)->stop();
+  loop->stop();  // tasks that are still queued refer to the node and the service
   service.reset();
   spdlog::info("stopped");
   return starts_again ? std::nullopt : std::optional(0);
@@ -311,12 +316,7 @@ int main(int argc, char** argv) {
   if (options->only_checks) {
     return parley::parleyd::check_config(*options);
   }
-  if (const auto owner = parley::parleyd::other_owner_of(options->data_folder)) {
-    if (const auto done = parley::parleyd::create_files_as(*owner); !done) {
-      fmt::print(stderr, "parleyd: {}\n", done.error());
-      return parley::parleyd::kCannotStart;
-    }
-  }
+  parley::parleyd::create_files_as_owner_of(options->data_folder);
   parley::chat::stop_counting_sqlite_memory();
   if (options->set_aside) {
     return parley::parleyd::set_data_aside(*options);

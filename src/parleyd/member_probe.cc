@@ -65,6 +65,11 @@ std::string fetch_metrics(const base::Address& address) {
   return tls::look_at(address, "/metrics", std::chrono::steady_clock::now() + kProbeTimeout).value_or("");
 }
 
+bool reports_ready(const base::Address& address) {
+  const auto body = tls::look_at(address, "/readyz", std::chrono::steady_clock::now() + kProbeTimeout);
+  return body && body->contains(R"("ready":true)");
+}
+
 ProbedMember probe_member(const raft::Member& member, const StoredState& stored, const Options& options) {
   ProbedMember probed{.member = member};
   std::string client_address;
@@ -92,8 +97,9 @@ ProbedMember probe_member(const raft::Member& member, const StoredState& stored,
   } else {
     probed.state = MemberState::running;
     probed.accepts_writes = base::find_metric(metrics, "parley_writable") == 1;
-    probed.is_healthy = base::find_metric(metrics, "parley_trouble") == 0 &&
-                        base::find_metric(metrics, "parley_lacking_chunks") == 0;
+    // A node's count of lacking chunks is complete only once the node is ready, so the count is read again.
+    probed.is_healthy = base::find_metric(metrics, "parley_trouble") == 0 && reports_ready(*client) &&
+                        base::find_metric(fetch_metrics(*client), "parley_lacking_chunks") == 0;
     probed.applied =
         static_cast<std::uint64_t>(base::find_metric(metrics, "parley_applied_index").value_or(0));
   }

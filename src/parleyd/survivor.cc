@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include <algorithm>
 #include <cstdio>
 #include <cstdlib>
 #include <ctime>
@@ -72,6 +73,15 @@ bool check_majority_is_gone(wal::FileSystem& files, const Options& options) {
   if (!probe->has_majority() || options.force) {
     return true;
   }
+  if (std::ranges::none_of(probe->others, &ProbedMember::accepts_writes) &&
+      std::ranges::count(probe->others, MemberState::unidentified, &ProbedMember::state) > 0) {
+    fmt::print(
+        stderr,
+        "--recover-alone: enough nodes answer to form a majority, so a recovery could split the chat in "
+        "two. Not all of them could be asked whether they still have their data. If they have lost "
+        "it, stop them or add --force.\nNothing was changed.\n");
+    return false;
+  }
   fmt::print(stderr,
              "--recover-alone: the cluster still has a majority, so a recovery would split the chat in two. "
              "Start this node without --recover-alone, and it rejoins the others. To create a separate chat "
@@ -95,8 +105,7 @@ int recover_alone(const Options& options) {
   fmt::print(
       "Node {} is a cluster of its own now, under a new id. Start it without --recover-alone. To add a "
       "remaining node of the old cluster, start that node once with --reset, which sets its data aside, and "
-      "with "
-      "--join and the address of this node.\n",
+      "with --join and the address of this node.\n",
       options.id.value());
   return EXIT_SUCCESS;
 }

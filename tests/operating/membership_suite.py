@@ -116,6 +116,7 @@ class Membership(Ground):
             machines.launch(1)
             logged(machines, 1, "Check that the data disk is mounted")
             self.assertEqual(machines.running.pop(1).wait(PATIENCE_S), 1)
+            self.assertFalse((machines.data(1) / "log").exists(), "--restore would refuse this folder")
             machines.launch(1, flag)
             machines.wait_until_ready(1)
             seen.add(self.status(machines, 1)["clusterId"])
