@@ -9,6 +9,7 @@ namespace {
 constexpr std::chrono::milliseconds kTick{50};  // while anybody waits
 constexpr std::chrono::milliseconds kReadersPatience{500};
 constexpr std::chrono::seconds kPeerRoundsTime{10};  // a peer whose disk hangs delays readiness this long
+constexpr std::chrono::minutes kResumableFor{1};
 constexpr std::size_t kMaxFreshChecks = 64;
 
 }  // namespace
@@ -34,7 +35,9 @@ void Keeper::get(const base::BlobHash& hash, Time deadline, GetDone done) {
 }
 
 void Keeper::survey(const Check& check, Time deadline, SurveyDone done) {
-  surveys_[ports_.next_ask()] = {.check = check, .deadline = deadline, .done = std::move(done)};
+  const bool resumes = check.is_fresh && !unfinished_survey_.is_none() && ports_.now() < resumable_until_;
+  const AskId ask = resumes ? std::exchange(unfinished_survey_, {}) : ports_.next_ask();
+  surveys_[ask] = {.check = check, .deadline = deadline, .done = std::move(done)};
 }
 
 void Keeper::begin_catch_up() {
@@ -68,8 +71,20 @@ Report Keeper::answer(base::NodeId from, AskId ask, const Check& check) {
     known = fresh_checks_.insert(fresh_checks_.end(), {from, ask, patrol_.request_round()});
   }
   Report report = patrol_.report_of(known->round);
-  report.is_catching_up = !report.is_finished && catch_up_.stay_behind_until(known->round);
+  if (!report.is_finished) {
+    report.lacking = patrol_.lacking();  // includes what the previous round left
+    report.is_catching_up = catch_up_.stay_behind_until(known->round);
+  }
   return report;
+}
+
+void Keeper::on_report(base::NodeId from, AskId ask, Survey& survey, const Report& report) {
+  // A peer that lacks blobs may need this node's copies, so the catch-up waits while that peer makes
+  // progress.
+  if (ask == catch_up_survey_ && report.lacking > 0 && survey.reports[from] != report) {
+    survey.deadline = ports_.now() + kPeerRoundsTime;
+  }
+  survey.reports[from] = report;
 }
 
 bool Keeper::go_on(AskId ask, Survey& survey) {
@@ -90,6 +105,11 @@ bool Keeper::go_on(AskId ask, Survey& survey) {
   if (waits && ports_.now() < survey.deadline) {
     return false;
   }
+  const auto is_scanning = [](const auto& node) { return node.second && !node.second->is_finished; };
+  if (survey.check.is_fresh && !is_for_catch_up && std::ranges::any_of(survey.reports, is_scanning)) {
+    unfinished_survey_ = ask;
+    resumable_until_ = ports_.now() + kResumableFor;
+  }
   survey.done(std::move(survey.reports));
   return true;
 }
@@ -108,7 +128,7 @@ void Keeper::on_message(base::NodeId from, const Message& message) {
   } else if (const auto* const check = std::get_if<Check>(&message.what)) {
     ports_.send(from, {ask, answer(from, ask, *check)});
   } else if (const auto survey = surveys_.find(ask); survey != surveys_.end()) {
-    survey->second.reports[from] = std::get<Report>(message.what);
+    on_report(from, ask, survey->second, std::get<Report>(message.what));
   } else {
     spreader_.on_probed(from, ask);
   }

@@ -54,6 +54,7 @@ class Keeper {
   [[nodiscard]] base::Payload read(const base::BlobHash& hash);
   [[nodiscard]] Report answer(base::NodeId from, AskId ask, const Check& check);
   void survey_peers_for_catch_up();
+  void on_report(base::NodeId from, AskId ask, Survey& survey, const Report& report);
   // Whether it is over.
   [[nodiscard]] bool go_on(AskId ask, Survey& survey);
 
@@ -66,6 +67,10 @@ class Keeper {
   std::map<AskId, Survey> surveys_;
   AskId catch_up_survey_;                // the key in surveys_ of the catch-up's survey, if any
   std::deque<FreshCheck> fresh_checks_;  // the latest ones, oldest first
+  // A fresh survey that reached its deadline while a node was still scanning. A retry soon afterwards takes
+  // over its id, and so its rounds. Otherwise no retry could succeed on a store that takes long to scan.
+  AskId unfinished_survey_;
+  Time resumable_until_;
 };
 
 }  // namespace parley::blobs

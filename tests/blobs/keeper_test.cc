@@ -245,5 +245,25 @@ TEST_F(Keepers, TheHolderOfTheOnlyCopiesIsNotReadyBeforeItsPeersNoticeThem) {
   EXPECT_TRUE(!node(3).is_ready() || has_all(3, blobs));
 }
 
+TEST_F(Keepers, ARetriedSurveyContinuesTheRoundsOfTheAttemptBefore) {
+  name_lost_blobs(200);  // a round now takes seconds
+  Reports reports;
+  const auto have_all_finished = [&reports] {
+    return !reports.empty() && std::ranges::all_of(reports, [](const auto& node) {
+      return node.second && node.second->is_finished;
+    });
+  };
+  int attempts = 0;
+  for (; attempts < 60 && !have_all_finished(); ++attempts) {
+    node(1).act([&](Keeper& keeper) {
+      keeper.survey({.is_fresh = true}, cluster_.now() + 500ms,
+                    [&](const auto& answer) { reports = *answer; });
+    });
+    cluster_.run_for(1s);
+  }
+  EXPECT_GT(attempts, 1);
+  EXPECT_TRUE(have_all_finished());
+}
+
 }  // namespace
 }  // namespace parley::blobs::testing
