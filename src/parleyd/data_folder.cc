@@ -159,8 +159,10 @@ std::expected<std::string, std::string> set_data_folder_aside(wal::FileSystem& f
   }
   // The blobs move first. If they stayed behind after a failure, a new state would delete them as unused.
   std::vector<fs::path> paths = entries->paths;
-  std::ranges::stable_partition(
-      paths, [](const fs::path& entry) { return entry.parent_path().filename() == blobs::kFolder; });
+  const auto is_blob = [store = fs::path(path) / blobs::kFolder](const fs::path& entry) {
+    return entry.parent_path() == store;
+  };
+  std::ranges::rotate(paths, std::ranges::find_if(paths, is_blob));  // they are listed last
   const auto aside = move_aside(files, path, paths);
   if (!aside) {
     return std::unexpected(aside.error());
