@@ -20,8 +20,9 @@ constexpr std::string_view kRecordHeading =
 std::optional<RecordedNode> parse_recorded_node(std::string_view line) {
   std::uint32_t id = 0;
   if (const std::size_t equals = line.find('='); equals != std::string_view::npos) {
-    const auto [end, error] = std::from_chars(line.data(), line.data() + equals, id);
-    if (error != std::errc() || end != line.data() + equals) {
+    const std::string_view digits = line.substr(0, equals);
+    const auto [end, error] = std::from_chars(digits.data(), digits.data() + digits.size(), id);
+    if (error != std::errc() || end != digits.data() + digits.size()) {
       return std::nullopt;
     }
     line.remove_prefix(equals + 1);

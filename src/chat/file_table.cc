@@ -108,8 +108,9 @@ std::vector<base::NamedBlob> FileTable::blobs_on(unsigned shelf) {
 }
 
 std::vector<FileId> FileTable::with_blob(const base::BlobHash& hash, std::size_t limit) {
-  return sql_.all<FileId>("SELECT DISTINCT file FROM chunk WHERE hash = ? LIMIT ?", blob_of(hash.bytes),
-                          limit);
+  // Grouping in the order of the index drops a file's repeated chunks without sorting.
+  return sql_.all<FileId>("SELECT file FROM chunk WHERE hash = ? GROUP BY size_bytes, stored, file LIMIT ?",
+                          blob_of(hash.bytes), limit);
 }
 
 bool FileTable::take_news() {

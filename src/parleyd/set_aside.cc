@@ -83,7 +83,7 @@ wal::DiskResult<void> move_entry(wal::FileSystem& files, const Path& from, const
 
 std::expected<std::filesystem::path, std::string> move_aside(wal::FileSystem& files, const Path& data_folder,
                                                              const std::vector<Path>& entries) {
-  const Path aside = data_folder / unused_aside_name(data_folder);
+  Path aside = data_folder / unused_aside_name(data_folder);
   auto done = wal::make_durable_folder(files, aside);
   std::set<Path> targets = {aside};
   std::set<Path> sources;

@@ -298,6 +298,7 @@ void live_through_files(World& world, const User& admin, const User& other) {
   EXPECT_TRUE(reader.file(other.id, file) && reader.messages_with_files(admin.id, {}) &&
               reader.messages_with_files(admin.id, {other.name}) && reader.uploads(admin.id, {}) &&
               reader.blobs(0));
+  EXPECT_EQ(reader.files_with_blobs({base::BlobHash()}, 10)->size(), 1U);
   world.act<DeleteFile>(admin, file);
 }
 

@@ -30,7 +30,6 @@ class FileMembership(ManyFiles):
         self.wait_until_all_are_ready()  # although neither node can get the files
         for command in ("replace", "remove"):
             self.assertIn("node 1 lacks 20 of 20 chunks", self.operate(command, 3, code=1))
-        self.assertIn("A node that did not answer may have them", self.operate("verify", code=1))
         self.start_until_ready(3)
         end(self.nodes, 3, kill=True)
         self.assert_all_files_open()

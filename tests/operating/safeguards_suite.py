@@ -48,7 +48,7 @@ class Safeguards(Ground):
         self.assertIn("answers on its peer port", self.shell(recover, code=1))
         end(cluster, 1)
         said = self.shell(recover)
-        self.assertRegex(said, r"(?s)Node 1 .* does not answer.*Node 2 .* does not answer.* is lost.*is a cluster of its own now")
+        self.assertRegex(said, r"(?s)Node 1 .* does not answer.*Node 2 .* does not answer.* are lost.*is a cluster of its own now")
         begin(cluster, 3)
         self.assertEqual(inbox(cluster, token, 3), ["kept"])
 

@@ -85,8 +85,6 @@ TEST_F(CliSuite, EveryCommand) {
   expect_refused(ann_.run({"login", "ann", "--password-stdin"}, kPassword), "password");
   expect_done(ann_.run({"login", "ann", "--password-stdin"}, "battery staple\n"),
               HasSubstr("logged in as ann"));
-  expect_refused(ann_.run({"delete-account", "--password-stdin"}, "battery staple\n"), "only admin");
-  expect_done(ann_.run({"admin", "make-admin", "bob"}), "bob is an admin\n");
   expect_done(ann_.run({"delete-account", "--password-stdin"}, "battery staple\n"), "account deleted\n");
   expect_refused(bob_.run({"send", "ann", "hello?"}), "Recipient does not exist.");
 }

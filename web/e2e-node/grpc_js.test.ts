@@ -150,8 +150,9 @@ test('large answers and large requests', async () => {
   }
 });
 
-test('who compresses learns that it is in vain', async () => {
-  const alice = new Person({ 'grpc.default_compression_algorithm': compressionAlgorithms.gzip });
+test('gzip is accepted, and another compression is refused', async () => {
+  await new Person({ 'grpc.default_compression_algorithm': compressionAlgorithms.gzip }).signUp();
+  const alice = new Person({ 'grpc.default_compression_algorithm': compressionAlgorithms.deflate });
   expect(infoOf(await errorOf(alice.signUp()))).toMatchObject({ reason: 'COMPRESSION' });
   await alice.signUp();
 });
