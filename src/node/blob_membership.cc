@@ -70,9 +70,9 @@ base::Result<void> check_files_survive(const blobs::Reports& reports, const Node
   return std::unexpected(base::refused(
       base::Code::failed_precondition, "FILES_NOT_COPIED",
       fmt::format(
-          "Too few other nodes have all files, so files could be lost with node {0}: {1}. Keep node {0} "
-          "running, or start it again, until `parley cluster verify` succeeds. If you accept the "
-          "loss, use --force.",
+          "Too few other nodes have all files, so files could be lost with node {0}: {1}. Start any stopped "
+          "nodes, including node {0}, and run `parley cluster verify`. It copies the files, and lists those "
+          "that no node has: upload these again or delete them. If you accept the loss, use --force.",
           leaving.value(), fmt::join(shortfalls, "; "))));
 }
 

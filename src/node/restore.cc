@@ -87,9 +87,9 @@ Restored restore(wal::FileSystem& files, const std::string& backup_file, const s
   const std::vector<std::string>& names = *listed;
   const auto has = [&names](const char* name) { return std::ranges::find(names, name) != names.end(); };
   if (has("log") || (!has(kRestoringFolder) && std::ranges::any_of(names, is_of_state))) {
-    return std::unexpected(
-        data_folder +
-        " holds a node's data, which stay as they are; name an empty --data, or move them away");
+    return std::unexpected(data_folder +
+                           " holds a node's data, which was not changed; name an empty --data, or run "
+                           "parleyd with --set-aside first");
   }
   const std::string aside = data_folder + "/" + kRestoringFolder;
   auto made = wal::make_durable_folder(files, data_folder);

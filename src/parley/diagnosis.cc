@@ -96,7 +96,8 @@ Complaint of_files(const NodeReport& node) {
   return node.lacking_chunks == 0
              ? Complaint()
              : complain(Health::wrong, fmt::format("lacks about {:.0f} chunks of files", node.lacking_chunks),
-                        "wipe or remove no other node now; parley cluster verify waits for it, or says why");
+                        "wipe or remove no node now; parley cluster verify copies the chunks, or lists the "
+                        "lost files");
 }
 
 Complaint of_clock(const NodeReport& node) {
@@ -230,11 +231,14 @@ std::vector<Finding> diagnose(const std::vector<NodeSeen>& nodes, bool is_writab
 }
 
 Finding diagnose_newcomer(const std::string& trouble) {
-  return {
-      "majority", Health::wrong,
-      "the node on this machine is not a member of a cluster yet" + (trouble.empty() ? "" : ": " + trouble),
-      "check that no running node has the same --id, and that --join or --cluster names the peer ports of "
-      "running nodes; run doctor on a member to check the cluster itself"};
+  std::string what = "the node on this machine is not a member of a cluster yet";
+  if (!what.ends_with(trouble)) {
+    what += ": " + trouble;
+  }
+  return {"majority", Health::wrong, std::move(what),
+          "start the other nodes; check that no running node has the same --id, and that --join or --cluster "
+          "names "
+          "the peer ports of running nodes; run doctor on a member to check the cluster itself"};
 }
 
 Finding diagnose_admins(bool has_admin) {
