@@ -9,9 +9,12 @@
 #include "blobs/store.h"
 #include "tests/gateway/gateway_fixture.h"
 #include "tests/gateway/raw_http2.h"
+#include "tests/support/wait_until.h"
 
 namespace parley::test {
 namespace {
+
+using parley::testing::wait_until;
 
 class Downloads : public GatewayFixture {
  protected:

@@ -99,7 +99,7 @@ class BusyWorkerPool : public ::testing::Test {
     });
     EXPECT_TRUE(wait_until([this] { return is_blocked_.load(); }));
   }
-  ~BusyWorkerPool() override { unblock_.set_value(); }
+  void TearDown() override { unblock_.set_value(); }
 
   bool submit_large(ClientId client) {
     return pool_.try_submit(client, kLargeJobBytes, kLargeJobBytes, [] {});

@@ -16,6 +16,9 @@ constexpr Duration kLongestUploadPause{200'000};
 constexpr Duration kUploadStepLimit{600'000};
 constexpr Duration kUploadLimit{1'500'000};
 constexpr std::uint64_t kDeletionsPercent = 15;
+// Under the smallest flow limits a node applies entries more slowly than uploads add them. That node becomes
+// ready only after the uploads end.
+constexpr std::size_t kMaxUploadedFiles = 80;
 
 }  // namespace
 
@@ -24,7 +27,7 @@ Uploader::Uploader(ShippedCluster& cluster, FileChecker& checker, Rng rng)
 
 void Uploader::begin_later() {
   cluster_.scheduler.after(rng_.between(Duration(0), kLongestUploadPause), [this, attempt = ++attempt_] {
-    if (attempt == attempt_ && !is_stopping_) {
+    if (attempt == attempt_ && !is_stopping_ && acknowledged_.size() < kMaxUploadedFiles) {
       begin();
     }
   });
