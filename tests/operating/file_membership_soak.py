@@ -33,7 +33,7 @@ class FileMembershipSoak(ManyFiles):
             self.finish_step(f"wiped node {node}", [node % 3 + 1])
         for node in (1, 2, 3):
             self.wipe(node)
-            self.operate("replace", node)
+            self.replace(node)
             self.start_until_ready(node)
             self.finish_step(f"replaced node {node}", [node % 3 + 1])
         self.remove(3, "--force")  # two nodes survive no failure

@@ -33,7 +33,7 @@ class FileMembership(ManyFiles):
         self.start_until_ready(3)
         end(self.nodes, 3, kill=True)
         self.assert_all_files_open()
-        self.operate("replace", 3)
+        self.replace(3)
 
 
 if __name__ == "__main__":

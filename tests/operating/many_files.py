@@ -71,8 +71,12 @@ class ManyFiles(Ground):
         end(self.nodes, node, kill=True)
         shutil.rmtree(self.folder / f"n{node}")
 
-    def operate(self, *words: object, code: int = 0) -> str:
+    def operate(self, *words: object, code: int | None = 0) -> str:
         return self.parley("--timeout", 30, "cluster", *words, "--data", f"n{min(self.nodes.running)}", code=code)
+
+    def replace(self, node: int) -> None:
+        """The leader takes a moment to notice that the node has stopped."""
+        wait_until(lambda: "is out" in self.operate("replace", node, code=None), f"node {node} is replaced")
 
     def assert_all_files_open(self) -> None:
         def read_share(node: int, first: int) -> None:
