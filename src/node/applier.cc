@@ -237,7 +237,6 @@ void Applier::serve_ready() {
   const base::Position readable = state_->uncommitted_entries() == 0
                                       ? applied
                                       : base::Position(progress_.committed.load(std::memory_order_relaxed));
-  note_progress();  // readiness must know whether files exist before it sees that the state is fresh
   std::vector<ReadyReads> left;
   for (ReadyReads& group : waiting_reads_) {
     if (group.position > readable) {

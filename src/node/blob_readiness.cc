@@ -13,11 +13,6 @@ bool is_absent_at(std::optional<std::uint32_t> age_ms) {
 
 }  // namespace
 
-void BlobReadiness::on_files_exist() {
-  const std::scoped_lock lock(mutex_);
-  has_files_ = true;
-}
-
 bool BlobReadiness::observe(const NodeStatus& status, std::optional<std::uint32_t> age_ms) {
   const bool is_absent = is_absent_at(age_ms);
   const bool is_voter = is_confirmed_voter(status);
@@ -27,7 +22,7 @@ bool BlobReadiness::observe(const NodeStatus& status, std::optional<std::uint32_
   const bool was_promoted = !was_voter_ && is_voter && !is_absent;
   was_absent_ = is_absent;
   was_voter_ = is_voter;
-  return has_files_ && (has_returned || was_promoted) && !std::exchange(is_requested_, true);
+  return (has_returned || was_promoted) && !std::exchange(is_requested_, true);
 }
 
 bool BlobReadiness::take_request() {

@@ -16,10 +16,10 @@ namespace parley::node {
 // failover takes no node out of service, and shorter than the time after which a silent voter is demoted.
 inline constexpr std::chrono::milliseconds kLongestAbsence{5'000};
 
+// A node catches up even if its state names no file: a chat's first upload may not have been applied here
+// yet.
 class BlobReadiness {
  public:
-  // The state has, or once had, a file. Until this is called there is nothing to catch up with.
-  void on_files_exist();
   // The core thread calls this before it publishes `status`. `age_ms` is the age of this node's state, as in
   // AsOf. Returns true if the blob thread must be woken to call take_request().
   [[nodiscard]] bool observe(const NodeStatus& status, std::optional<std::uint32_t> age_ms);
@@ -33,7 +33,6 @@ class BlobReadiness {
 
  private:
   mutable std::mutex mutex_;
-  bool has_files_ = false;
   bool was_absent_ = true;
   bool was_voter_ = false;
   bool is_requested_ = false;

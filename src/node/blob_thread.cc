@@ -133,9 +133,7 @@ void BlobThread::on_message(base::NodeId from, blobs::Message message) {
 }
 
 void BlobThread::on_changed(base::Position position) {
-  if (changed_at_.exchange(position.value()) == 0) {
-    readiness_.on_files_exist();
-  }
+  changed_at_ = position.value();
   if (!has_news_.exchange(true)) {
     post([this] {
       has_news_ = false;

@@ -90,8 +90,8 @@ void answer(const Sending& sending) {
 
 // Returns the end of the group that begins at `first`.
 std::size_t end_of_group(const Sending& sending, std::size_t first) {
-  constexpr std::size_t kGroupMessages = 64;
-  constexpr std::size_t kGroupBytes = 64UL * 1024;
+  constexpr std::size_t kGroupMessages = 16;
+  constexpr std::size_t kGroupBytes = 8UL * 1024;
   if (std::chrono::steady_clock::now() >= sending.in_groups_until) {
     return sending.messages.size();
   }

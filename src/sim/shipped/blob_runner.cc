@@ -67,7 +67,6 @@ void BlobRunner::on_message(base::NodeId from, blobs::Message message) {
 
 void BlobRunner::on_changed() {
   has_files_ = true;
-  readiness_.on_files_exist();
   post([this] { keeper_.patrol().notice(); });
 }
 

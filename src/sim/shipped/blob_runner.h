@@ -1,6 +1,5 @@
 // BlobRunner is to a simulated process what node::BlobThread is to a real one: it runs the blob code that
-// ships, on the node's simulated disk and links. It draws no random numbers, so a run without files is the
-// same with and without it.
+// ships, on the node's simulated disk and links.
 #pragma once
 
 #include <cstdint>
