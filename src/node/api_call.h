@@ -1,5 +1,5 @@
-// ApiCall: a unary call of the API as it came: what a node whose state cannot be used has the leader answer
-// (rule 16). Owned by: nobody, a value. Any thread.
+// ApiCall is a unary API call in the form in which the client sent it. A node whose state is unusable
+// forwards such calls to the leader (rule 16). This file also defines their size limits.
 #pragma once
 
 #include <cstddef>
@@ -12,10 +12,10 @@
 namespace parley::node {
 
 struct ApiCall {
-  std::string method;     // "parley.v1.MessageService/ListMessages"
-  base::Payload request;  // encoded; a write's request_id is in it
+  std::string method;     // For example "parley.v1.MessageService/ListMessages".
+  base::Payload request;  // The encoded request. For a write, it includes the request id.
   std::string authorization;
-  std::string address;  // these three as in service::CallContext
+  std::string address;  // This field and the next two are copied from service::CallContext.
   std::string user_agent;
   bool is_operator = false;
   bool operator==(const ApiCall&) const = default;
@@ -24,13 +24,14 @@ struct ApiCall {
 inline constexpr std::size_t kMaxMethodBytes = 256;
 inline constexpr std::size_t kMaxAuthorizationBytes = 16UL * 1024;
 inline constexpr std::size_t kMaxUserAgentBytes = 256;
-// An answer ends at a page of 1 MiB and a row; no client takes more than this.
+// The largest response is a page of 1 MiB plus one row. Clients accept no more than this limit.
 inline constexpr std::size_t kMaxAnswerBytes = 4UL * 1024 * 1024;
 
-// Above it lie only pages of reads: an answer that may be refused when it could not be sent.
+// Messages above this size count as bulk traffic, which a busy link may reject. Only read responses get this
+// large, so an overload error can safely replace a bulk response that could not be sent.
 inline constexpr std::size_t kBulkAnswerBytes = 64UL * 1024;
 
-// What goes beyond it is not taken to another node.
+// Returns false if the call is too large to be forwarded to another node.
 [[nodiscard]] inline bool is_within_limits(const ApiCall& call) {
   return call.method.size() <= kMaxMethodBytes && call.request.size_bytes() <= base::kMaxRequestBytes &&
          call.authorization.size() <= kMaxAuthorizationBytes &&

@@ -5,14 +5,14 @@
 namespace parley::node {
 namespace {
 
-constexpr std::size_t kMostGathered = 1024;
-constexpr std::size_t kManyAtOnce = 8;       // fewer are not worth counting
-constexpr std::size_t kEnoughWriters = 128;  // a larger batch saves little more
+constexpr std::size_t kMostGathered = 1024;  // This many writes are released without further delay.
+constexpr std::size_t kManyAtOnce = 8;       // With fewer writers, a batch has no target size.
+constexpr std::size_t kEnoughWriters = 128;  // Larger batches would save little more.
 constexpr std::chrono::milliseconds kCountHolds{1000};
-constexpr std::chrono::milliseconds kLowerCountHolds{
-    50};  // it may have met a moment in which all stood still
+// A sharply lower estimate expires sooner, because it may have been taken during a brief stall.
+constexpr std::chrono::milliseconds kLowerCountHolds{50};
 
-// A little less than half: some are always on their way.
+// The target is a little less than half of the writers, because some of their writes are always in transit.
 std::size_t share_of(std::size_t writers) {
   return writers < kManyAtOnce ? 1 : std::min(writers, kEnoughWriters) * 2 / 5;
 }
@@ -21,11 +21,12 @@ std::size_t share_of(std::size_t writers) {
 
 std::size_t BatchPace::awaited(const Waiting& waiting, SteadyTime now) const {
   if (!waiting.is_leader) {
-    return 1;  // or they would wait twice
+    return 1;  // Otherwise a forwarded write would wait twice: here and at the leader.
   }
   if (now < count_holds_until_) {
     return share_of(writers_);
   }
+  // The estimate has expired. If there seem to be many writers, wait for as many as possible to count them.
   return waiting.writes < kManyAtOnce ? 1 : kEnoughWriters;
 }
 

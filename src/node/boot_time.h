@@ -1,5 +1,5 @@
-// Private to node: a point of the clock that runs since the machine was started, also while it sleeps. The
-// monotonic one stands still then: what was learnt before would be told as fresh on waking.
+// BootTime is a point in time on CLOCK_BOOTTIME, which keeps running while the machine is suspended. The
+// monotonic clock stops during a suspend, so measuring with it would make old data look fresh afterwards.
 #pragma once
 
 #include <chrono>
@@ -7,7 +7,7 @@
 
 namespace parley::node {
 
-// std::chrono has no such clock.
+// A tag type, because std::chrono has no clock for CLOCK_BOOTTIME.
 struct BootClock {};
 using BootTime = std::chrono::time_point<BootClock, std::chrono::nanoseconds>;
 

@@ -10,7 +10,7 @@ namespace {
 constexpr std::chrono::milliseconds kExpiryCheck{100};
 constexpr std::uint32_t kOverloadedRetry_ms = 100;
 
-// Nothing of a read is left behind, whatever became of it.
+// A read has no effect, so only a write can have an unknown outcome.
 bool is_unknown(const CallToLeader& call) { return call.is_write && call.may_have_happened; }
 
 }  // namespace
@@ -35,7 +35,7 @@ CallRouter::CallRouter(Send send, Serve serve, CallLimits limits, std::uint64_t 
       next_forward_id_(first_forward_id),
       next_expiry_check_(now) {}
 
-// ---- of this node's clients ----
+// ---- Calls from local clients ----
 
 void CallRouter::submit(PendingCallPtr call, SteadyTime now) {
   if (!start(call, now)) {
@@ -59,7 +59,9 @@ bool CallRouter::start(PendingCallPtr& call, SteadyTime now) {
     return true;
   }
   if (is_leader_) {
-    // It applies, and cannot be read all the same, or has come back just now. Else it is handing over.
+    // This node is the leader, so it cannot forward the call. If it may serve, then its state either has just
+    // recovered or can be written but not read, and the client should retry. Otherwise the node is handing
+    // over, and the call waits for the next leader.
     if (may_serve_) {
       fail(*call, base::NodeTrouble::state_failed,
            "This node leads, and its state could not be read. Try again.");
@@ -104,9 +106,9 @@ void CallRouter::on_reply(const raft::Member& from, CallReply reply, SteadyTime 
   if (auto* response = std::get_if<base::Payload>(&reply.answer)) {
     call->done(std::string(response->view()));
   } else if (auto* error = std::get_if<base::Error>(&reply.answer)) {
-    // Rule 6: what this attempt was refused says nothing of an earlier one, unless the log decided it.
+    // A refusal of this attempt says nothing about an earlier attempt, unless the log decided it (rule 6).
     if (is_unknown(call->what) && error->reason == "REQUEST_ID_FORGOTTEN") {
-      error->position = {};  // as in write_router.cc, finish()
+      error->position = {};  // This verdict is not final. See finish() for a PendingWrite.
     }
     if (is_unknown(call->what) && !error->is_final()) {
       error->outcome = base::Outcome::unknown;
@@ -116,7 +118,8 @@ void CallRouter::on_reply(const raft::Member& from, CallReply reply, SteadyTime 
     call->retry_at = now + limits_.retry;
     lose(std::move(call));
   } else {
-    // Who said so is still the leader as far as this node knows, and would be asked again at once.
+    // Delay the retry. This node still regards the sender as the leader, and would forward the call straight
+    // back to it.
     call->retry_at = now + limits_.retry;
     waiting_.push_back(std::move(call));
   }
@@ -162,7 +165,8 @@ void CallRouter::on_status(const LogStatus& status, SteadyTime now) {
   for (const PendingCallPtr& call : waiting_) {
     call->retry_at = now;
   }
-  // Whoever led may be hanging, or dead. What cannot be sent again waits for its answer all the same.
+  // The previous leader may be stuck or dead, so send idempotent calls to the new leader. The other calls
+  // keep waiting for the previous leader's reply.
   take_back(
       [this](const Forwarded& forwarded) {
         return forwarded.call->what.is_repeatable && forwarded.leader != *leader_;
@@ -182,7 +186,8 @@ void CallRouter::expire(SteadyTime now) {
   });
 }
 
-// Under the same id: the answer to any of them counts, also one that comes after all.
+// Resends idempotent calls whose reply is overdue. A call keeps its forward id, so a late reply to an earlier
+// copy still counts.
 void CallRouter::resend(SteadyTime now) {
   for (auto& [id, forwarded] : forwarded_) {
     if (forwarded.call->what.is_repeatable && now - forwarded.sent_at >= limits_.resend) {
@@ -212,7 +217,7 @@ void CallRouter::stop() {
   }
 }
 
-// ---- of other nodes ----
+// ---- Calls forwarded by other nodes ----
 
 void CallRouter::on_forward(const raft::Member& origin, ForwardCall forward) {
   CallReply reply{.forward_id = forward.forward_id, .answer = CallFailure::not_served};
@@ -225,7 +230,7 @@ void CallRouter::on_forward(const raft::Member& origin, ForwardCall forward) {
     error.retry_after_ms = kOverloadedRetry_ms;
     reply.answer = std::move(error);
   }
-  // Lost if there is no link: the origin asks again.
+  // If the reply is lost, the origin resends the call or times out.
   [[maybe_unused]] const bool sent = send_(origin.id, std::move(reply));
 }
 

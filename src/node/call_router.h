@@ -1,13 +1,13 @@
-// CallRouter: brings the API calls that this node cannot answer from its own state to whoever leads, and says
-// which calls of other nodes this one answers (docs/protocol.md, rule 16). A call waits here while there
-// is no leader to take it to; what did not reach one, or was not served by it, goes to the present leader
-// until the call's deadline.
+// CallRouter forwards API calls to the leader while this node's state is unusable (docs/protocol.md, rule
+// 16). On the leader, it decides whether to serve the calls that other nodes forward. A call waits while
+// there is no leader. A call that was not delivered or not served is retried at the current leader until its
+// deadline.
 //
-// What an outcome is, as for writes (write_router.h): a write whose answer was lost may have happened, and no
-// later refusal of it is told as one. It is sent again if its request_id makes that safe; otherwise it ends
-// there as unknown. A read is sent again always.
+// Outcomes follow the same rule as in WriteRouter. A write whose reply was lost may have taken effect, so a
+// later attempt that is refused before reaching the log leaves the outcome unknown. Such a write is retried
+// only if it has a request id. Otherwise it fails with an unknown outcome. Reads are always retried.
 //
-// Passive. Owned by: the core loop. Core thread alone.
+// Passive. Used only on the core thread.
 #pragma once
 
 #include <cstdint>
@@ -24,38 +24,41 @@
 namespace parley::node {
 
 struct CallLimits {
-  std::chrono::milliseconds no_leader_answer{2000};  // without a leader for this long: UNAVAILABLE at once
-  std::chrono::milliseconds retry{100};              // of a call that the leader could not serve
-  // Without an answer for this long it is sent again: the answer may have been lost. Longer than a password
-  // takes that waits for its turn.
+  // After this long without a leader, calls fail at once with UNAVAILABLE.
+  std::chrono::milliseconds no_leader_answer{2000};
+  // The delay before retrying a call that the leader could not serve.
+  std::chrono::milliseconds retry{100};
+  // A call is sent again after this long without a reply, because the reply may have been lost. The interval
+  // is longer than a password check takes, including its time in the queue.
   std::chrono::milliseconds resend{6000};
 };
 
 class CallRouter {
  public:
-  // False: not sent, and never will be.
+  // Sends a message to a peer. Returns false if the message was dropped.
   using Send = std::move_only_function<bool(base::NodeId, PeerMessage)>;
-  // Has a peer's call answered by this node, on another thread. False, and the call untouched: too many are
-  // under way.
+  // Passes a peer's call to another thread of this node to be answered. Returns false, and leaves `forward`
+  // unchanged, if too many calls are in progress.
   using Serve = std::move_only_function<bool(const raft::Member& origin, ForwardCall& forward)>;
 
-  // `first_forward_id`: random, so that no answer meant for an earlier life of this node finds a call of this
-  // one.
+  // `first_forward_id` must be random, so that a reply meant for an earlier process run of this node cannot
+  // match a call of the current run.
   CallRouter(Send send, Serve serve, CallLimits limits, std::uint64_t first_forward_id, SteadyTime now);
 
-  // A call of a client of this node.
+  // Accepts a call from a local client.
   void submit(PendingCallPtr call, SteadyTime now);
-  // From another node.
+  // Serves a call that `origin` has forwarded, or replies that this node cannot serve it.
   void on_forward(const raft::Member& origin, ForwardCall forward);
   void on_reply(const raft::Member& from, CallReply reply, SteadyTime now);
   void on_link_up(SteadyTime now);
   void on_link_down(const raft::Member& peer, SteadyTime now);
-  // After LogOutput::status_changed.
+  // Call this whenever LogOutput::status_changed is set.
   void on_status(const LogStatus& status, SteadyTime now);
-  // Whether this node answers while it leads: it can apply, and is not about to stop.
+  // Sets whether this node serves calls while it is the leader. Pass false if the node cannot apply entries
+  // or is about to stop.
   void may_serve(bool allowed) { may_serve_ = allowed; }
   void tick(SteadyTime now);
-  // Answers everything that waits.
+  // Fails all calls that are still in the router.
   void stop();
 
  private:
@@ -65,13 +68,14 @@ class CallRouter {
     PendingCallPtr call;
   };
 
-  // True: it has been taken, or answered.
+  // Forwards or fails the call and returns true. Returns false if the call has to keep waiting.
   [[nodiscard]] bool start(PendingCallPtr& call, SteadyTime now);
-  // False: not sent, and it may be tried again under the same id.
+  // Returns false if the call was not sent. The forward id may then be used again.
   [[nodiscard]] bool send(std::uint64_t forward_id, const raft::Member& leader, const PendingCall& call,
                           SteadyTime now);
   void flush(SteadyTime now);
-  // Its answer will not come, or is not waited for any longer.
+  // Handles a call whose reply will not arrive or is no longer awaited. Queues the call again if it is
+  // idempotent, and otherwise fails it.
   void lose(PendingCallPtr call);
   void take_back(const std::function<bool(const Forwarded&)>& which, SteadyTime now);
   void expire(SteadyTime now);
@@ -85,12 +89,12 @@ class CallRouter {
   std::optional<raft::Member> leader_;
   SteadyTime leaderless_since_;
   std::vector<PendingCallPtr> waiting_;
-  std::map<std::uint64_t, Forwarded> forwarded_;  // oldest first
+  std::map<std::uint64_t, Forwarded> forwarded_;  // By forward id, so oldest first.
   std::uint64_t next_forward_id_;
   SteadyTime next_expiry_check_;
 };
 
-// Ends a call without an answer.
+// Completes a call with an error. The outcome is unknown if the call is a write that may have taken effect.
 void fail(PendingCall& call, base::Code code, std::string reason, std::string message);
 void fail(PendingCall& call, base::NodeTrouble trouble, std::string message);
 

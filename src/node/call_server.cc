@@ -51,7 +51,7 @@ bool CallServer::serve(const raft::Member& origin, ForwardCall& forward) {
   if (queue_.try_push(std::move(job))) {
     return true;
   }
-  forward = std::move(job.forward);  // NOLINT(bugprone-use-after-move): untouched when refused
+  forward = std::move(job.forward);  // NOLINT(bugprone-use-after-move): a failed push does not move
   return false;
 }
 

@@ -1,7 +1,9 @@
-// CallServer: has the service answer the calls that other nodes bring to this one, on a thread of its own:
-// the core does none of that work. Bounded in calls and bytes until they are answered. Owned by: the
-// replica; outlives the service. serve: the core thread; set_handler: any thread; answers come on the
-// service's threads.
+// ForwardedCallServer runs on the leader and passes the API calls that other nodes forward to the service
+// layer. It has its own thread, which keeps that work off the core thread. The number and total size of
+// unanswered calls are limited.
+//
+// The core thread calls serve(), and any thread may call set_handler(). The server must outlive the service,
+// because replies arrive on the service's threads.
 #pragma once
 
 #include <cstddef>
@@ -21,16 +23,17 @@ class CallServer {
  public:
   using Reply = std::function<void(const raft::Member& origin, CallReply reply)>;
 
-  // `reply`: any thread.
+  // `reply` may be called on any thread.
   CallServer(std::size_t max_calls, std::size_t max_size_bytes, Reply reply);
   ~CallServer() { stop(); }
   CallServer(const CallServer&) = delete;
   CallServer& operator=(const CallServer&) = delete;
 
   void set_handler(std::weak_ptr<ApiHandler> handler);
-  // False, and the call untouched: too many are under way.
+  // Queues the call. Returns false, and leaves `forward` unchanged, if too many calls are in progress.
   [[nodiscard]] bool serve(const raft::Member& origin, ForwardCall& forward);
-  // Ends the thread; what has not begun by then is begun, and fails at once: the node is ending.
+  // Stops the thread. Calls that are still queued are dispatched first, and fail at once because the node is
+  // shutting down.
   void stop();
 
  private:
@@ -49,12 +52,12 @@ class CallServer {
   const std::shared_ptr<Places> bytes_;
   base::BoundedQueue<Job> queue_;
   std::mutex mutex_;
-  std::weak_ptr<ApiHandler> handler_;  // guarded by mutex_
+  std::weak_ptr<ApiHandler> handler_;  // Guarded by mutex_.
   std::jthread thread_;
 };
 
-// What the origin is told. An error that is only this node's own trouble is none of the call's: another
-// leader may answer it.
+// Builds the reply to a forwarded call. An error that is caused by this node's condition, and not by the
+// call, becomes a CallFailure, so that the origin can retry at another leader.
 [[nodiscard]] CallReply make_reply(std::uint64_t forward_id, base::Result<std::string> result);
 
 }  // namespace parley::node

@@ -8,8 +8,9 @@
 namespace parley::node {
 namespace {
 
-// What late answers to heartbeats may move an offset by. A clock is wrong for us where ids made by right ones
-// would lie ahead of its window.
+// A clock counts as slow only if it is this far behind the log, because late heartbeat responses also make
+// clocks look slow. The tolerance is half of the lag at which request ids from clients with correct clocks
+// would be rejected as too far in the future.
 constexpr std::int64_t kOffsetsDiffer_ms = base::kMaxRequestIdAhead_ms / 2;
 
 std::int64_t steady_ms(SteadyTime now) {
@@ -54,9 +55,10 @@ std::optional<std::int64_t> ClusterClock::median_offset_ms(SteadyTime now) const
   }
   std::ranges::sort(offsets);
   const std::int64_t lower = offsets[(offsets.size() - 1) / 2];
-  // Of two in the middle (a node of three is dead) one may be the wrong one. The lower, unless the log is
-  // clearly further already: then that clock is behind. A little further it always is, where one offset was
-  // taken from a late answer: the upper, once taken, would be in the log and stay.
+  // With an even number of clocks (for example, when one of three nodes is down), either middle value may be
+  // the wrong one. Use the lower value, unless it is clearly behind the wall time in the log. The tolerance
+  // is needed because a late response makes the lower value lag slightly. Without it, the upper value would
+  // be chosen once, enter the log, and then win forever.
   const bool is_behind = steady_ms(now) + lower + kOffsetsDiffer_ms < last_in_log_.wall_unix_ms;
   return is_behind ? offsets[offsets.size() / 2] : lower;
 }
@@ -72,7 +74,7 @@ std::int64_t ClusterClock::cluster_time_ms(SteadyTime now) const {
 }
 
 std::int64_t ClusterClock::wall_unix_ms(SteadyTime now, bool is_leader) const {
-  // A new leader that has heard no other clock yet goes on with what the last leader said.
+  // A new leader keeps using the previous leader's wall time until another voter has reported its clock.
   if (leader_offset_ms_ && (!is_leader || voter_offsets_ms_.empty())) {
     return steady_ms(now) + *leader_offset_ms_;
   }

@@ -1,11 +1,14 @@
-// ClusterClock: the two times of a leader's stamp (docs/architecture.md, Time). Passive: told what was heard
-// and what time it is.
+// ClusterClock computes the timestamp that a leader adds to each command (see "Time" in
+// docs/architecture.md).
 //
-// Cluster time goes on from the last one that this node has seen in its log, plus this node's own monotonic
-// time since it became leader; no wall clock can move it. The wall time is the median over the wall clocks of
-// the voters, each kept as its offset from this node's monotonic clock when it was last heard; until others
-// were heard, this node's own (or, after a change of leader, what the last leader said). Owned by: the core
-// loop. Core thread alone.
+// Cluster time is the last cluster time that was in the log when this node became leader, plus the monotonic
+// time that has passed since. Changing a wall clock therefore has no effect on it.
+//
+// Wall time is the median of the voters' wall clocks. Each clock is stored as an offset from this node's
+// monotonic clock, taken when that voter last reported it. Until other voters have reported, a leader uses
+// the previous leader's wall time if it has one, and otherwise its own clock.
+//
+// Passive. Used only on the core thread.
 #pragma once
 
 #include <chrono>
@@ -23,27 +26,29 @@ class ClusterClock {
  public:
   explicit ClusterClock(chat::Stamp last_in_log) : last_in_log_(last_in_log) {}
 
-  // A stamp in an entry that this node has in its log, of another leader or its own.
+  // Records the timestamp of an entry in this node's log, whichever leader created it.
   void saw(const chat::Stamp& stamp);
   void became_leader(SteadyTime now);
-  // This node's own wall clock, read at `now`.
+  // Records this node's own wall clock, as read at `now`.
   void own_wall(std::int64_t unix_ms, SteadyTime now);
-  // A voter's wall clock, as its heartbeat's answer carried it.
+  // Records a voter's wall clock, taken from its heartbeat response.
   void voter_wall(base::NodeId voter, std::int64_t unix_ms, SteadyTime now);
-  // The leader's median, as its heartbeat carried it.
+  // Records the median that the leader sent in its heartbeat.
   void leader_wall(std::int64_t unix_ms, SteadyTime now);
 
-  // For one command that the leader proposes now; kept once saw() is told of it, since the log may refuse it.
-  // Cluster time never goes back.
+  // Returns the timestamp for a command that the leader proposes now. Its cluster time never goes back. The
+  // clock does not record the timestamp until observe() is called, because the log may refuse the proposal.
   [[nodiscard]] chat::Stamp stamp(SteadyTime now) const;
   [[nodiscard]] std::int64_t cluster_time_ms(SteadyTime now) const;
-  // The last in the log.
+  // Returns the cluster time of the last timestamp in the log.
   [[nodiscard]] std::int64_t stamped_ms() const { return last_in_log_.cluster_time_ms; }
-  // How much of it a change of leader would lose now: what has passed since the last stamp in the log.
+  // Returns how much cluster time has passed since the last timestamp in the log. A change of leader would
+  // lose this time.
   [[nodiscard]] std::int64_t unstamped_ms(SteadyTime now) const {
     return cluster_time_ms(now) - last_in_log_.cluster_time_ms;
   }
-  // The leader: the median. Others: what the leader last said; before that, this node's own clock.
+  // On the leader, returns the median of the voters' clocks. On a follower, returns the time that the leader
+  // last sent, advanced to `now`, or the follower's own clock if no leader has sent a time yet.
   [[nodiscard]] std::int64_t wall_unix_ms(SteadyTime now, bool is_leader) const;
 
  private:

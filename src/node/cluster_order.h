@@ -1,5 +1,5 @@
-// ClusterOrder: what an operator asks for: who is a member, who leads, whether all have the same data; and
-// what became of it. Nobody but the leader carries one out. Owned by: nobody, values. Any thread.
+// Defines the admin operations and their outcomes. An operator uses them to add, remove or replace a node, to
+// transfer leadership, or to verify that all nodes have the same state. Only the leader runs them.
 #pragma once
 
 #include <cstdint>
@@ -12,8 +12,8 @@
 
 namespace parley::node {
 
-// Takes in whoever answers at this address with this id and has no state. It learns first, and votes by
-// itself once it has caught up.
+// Adds the node at `peer_address`, which must have this id and no data. The node starts as a learner and is
+// promoted automatically once it has caught up.
 struct AddNode {
   base::NodeId id;
   std::string peer_address;  // HOST:PORT
@@ -22,48 +22,49 @@ struct AddNode {
 
 struct RemoveNode {
   base::NodeId id;
-  // Also where the rest would be without a spare. Never where the rest has no majority: it could not even
-  // agree on the removal.
+  // Removes the node even if the remaining voters could not tolerate another failure. A removal that leaves
+  // no reachable majority is always refused, because it could not be committed.
   bool force = false;
   bool operator==(const RemoveNode&) const = default;
 };
 
-// The log that this member had is gone for good. Whoever comes with its id next, and without state, is taken
-// in in its place.
+// Declares that this member's log is lost permanently. The next node that connects with the same id and no
+// data takes the member's place.
 struct ReplaceNode {
   base::NodeId id;
   bool operator==(const ReplaceNode&) const = default;
 };
 
 struct TransferLeadership {
-  base::NodeId to;  // none: whoever is best, but not who leads now
+  base::NodeId to;  // If none, the leader picks the best voter other than itself.
   bool operator==(const TransferLeadership&) const = default;
 };
 
-// All nodes compare what they have (rule 13).
+// Makes all nodes compare their state hashes (rule 13).
 struct VerifyStates {
   bool operator==(const VerifyStates&) const = default;
 };
 
 using ClusterOrder = std::variant<AddNode, RemoveNode, ReplaceNode, TransferLeadership, VerifyStates>;
 
-// Committed: the members are as ordered from this entry on.
+// The membership change is committed, and applies from `position` on.
 struct MembersChanged {
   base::Position position;
   bool operator==(const MembersChanged&) const = default;
 };
-// Also if it led already.
+// The transfer succeeded, or the requested node was already the leader.
 struct LeaderChanged {
   base::NodeId leader;
   std::uint64_t term = 0;
   bool operator==(const LeaderChanged&) const = default;
 };
 
+// The result of a state comparison for one node.
 enum class Likeness : std::uint8_t {
   same = 1,
-  differs,      // from what is right: it takes another's state
-  disputed,     // there are differences, and no majority says what is right
-  not_counted,  // in touch, and has not told what it has
+  differs,      // The state differs from the majority's, so the node replaces it with a snapshot.
+  disputed,     // The states differ, and no majority decides which is correct.
+  not_counted,  // The node is reachable, but has not reported a comparable state hash.
   silent,
 };
 struct ComparedNode {
@@ -72,38 +73,40 @@ struct ComparedNode {
   bool operator==(const ComparedNode&) const = default;
 };
 struct StatesCompared {
-  base::Position position;  // as of this entry
+  base::Position position;  // The entry at which the states were compared.
   std::vector<ComparedNode> nodes;
   bool operator==(const StatesCompared&) const = default;
 };
 
+// The reasons for refusing an admin operation. The operations to which a reason applies are in parentheses.
 enum class OrderRefusal : std::uint8_t {
-  not_leader = 1,      // or about to hand over: whoever leads has to be asked
-  already_member,      // add: the id is taken
-  address_taken,       // add: a member is reached there
-  too_many_members,    // add
-  not_reached,         // add: nobody answers there; transfer: the node is silent
-  wrong_node,          // add: who answers there has another id, or has state of its own
-  not_member,          // remove, replace, transfer
-  still_alive,         // replace: it is in touch, with the log that it had
-  only_voter,          // remove, replace: nobody would be left
-  loses_majority,      // remove, replace: of the voters left, too few are in touch
-  loses_spare,         // remove: the rest would work, and stop with the next failure; `force` does it
-  not_a_voter,         // transfer
-  behind,              // transfer: the node has not caught up
-  not_fit,             // transfer: the node says that it cannot lead
-  nobody_fit,          // transfer to whoever is best: no other voter can lead
-  change_in_progress,  // one at a time
-  cannot_commit,       // the leader is out of touch with its majority, or its disk hangs or is full
-  older_release,       // verify: a member does not know how, or has not said whether it does
+  not_leader = 1,      // This node is not the leader or is about to hand over. Ask the leader.
+  already_member,      // A member already has this id (add).
+  address_taken,       // A member already has this address (add).
+  too_many_members,    // The cluster has its maximum size (add).
+  not_reached,         // The node does not respond (add, transfer).
+  wrong_node,          // The node at the address has another id, or has data of its own (add).
+  not_member,          // No member has this id (remove, replace, transfer).
+  still_alive,         // The node is reachable and still has its log (replace).
+  only_voter,          // No voter would be left (remove, replace).
+  loses_majority,      // Too few of the remaining voters are reachable (remove, replace).
+  loses_spare,         // One more failure would stop the cluster. `force` overrides this (remove).
+  not_a_voter,         // The target is a learner (transfer).
+  behind,              // The target has not caught up (transfer).
+  not_fit,             // The target reports that it is not eligible to lead (transfer).
+  nobody_fit,          // No suitable voter is eligible to lead (transfer).
+  change_in_progress,  // Another change has not finished yet.
+  cannot_commit,       // The leader cannot reach a majority, or its disk is stalled or full.
+  older_release,       // A member does not support state comparison, or its release is unknown (verify).
 };
 struct OrderRefused {
   OrderRefusal why = OrderRefusal::not_leader;
-  std::vector<base::NodeId> nodes{};  // that it is about, where it is not the one ordered: who is silent
+  std::vector<base::NodeId> nodes{};  // Other nodes that caused the refusal, such as unreachable voters.
   bool operator==(const OrderRefused&) const = default;
 };
 
-// It was begun, and the deadline or a change of leader came first: it may be done, or be done yet.
+// The operation started, but the deadline passed or the leader changed before it finished. It may have taken
+// effect, or may still do so.
 struct OrderUnknown {
   bool operator==(const OrderUnknown&) const = default;
 };

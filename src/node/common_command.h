@@ -1,7 +1,8 @@
-// CommonCommand: the newest of chat's commands that every member knows, by what their Hellos said, and
-// whether all know peers' newer messages. While a cluster is upgraded node by node, or back, a newer one
-// would stop those of the older release. What a member said last counts while it is away, too. Passive. Owned
-// by: the core loop. Core thread alone.
+// FormatNegotiation finds the newest chat command and peer protocol that all members support, from the
+// versions in their Hellos. During a rolling upgrade or downgrade, a newer command in the log would stop the
+// nodes that run the older release. A member's last Hello still counts while the member is offline.
+//
+// Passive. Used only on the core thread.
 #pragma once
 
 #include <algorithm>
@@ -19,13 +20,14 @@ namespace parley::node {
 class CommonCommand {
  public:
   void heard(const Hello& hello) {
-    // Before there is a cluster, any id can say Hello.
+    // Limit the size of the map, because before bootstrap a Hello with any id is accepted.
     if (said_.size() < kMost || said_.contains(hello.self.id)) {
       said_.insert_or_assign(hello.self.id, Said{hello.newest_command, hello.peer_protocol});
     }
   }
 
-  // `unheard`: what a member counts as that has not said anything yet.
+  // Returns the newest command that all members support. `default_if_unseen` is assumed for members that have
+  // not sent a Hello.
   [[nodiscard]] std::uint32_t of(const raft::Configuration& members, const raft::Member& self,
                                  std::uint32_t unheard) const {
     std::uint32_t newest = chat::kNewestCommand;
@@ -40,13 +42,13 @@ class CommonCommand {
     return newest;
   }
 
-  // `unheard`: as above.
+  // `default_if_unseen` is assumed to be the member's newest command if the member has not sent a Hello.
   [[nodiscard]] bool knows(const raft::Member& member, std::uint32_t command, std::uint32_t unheard) const {
     const auto said = said_.find(member.id);
     return (said == said_.end() ? unheard : said->second.newest_command) >= command;
   }
 
-  // `unheard`: whether a member counts as one that does which has not said anything yet.
+  // `default_if_unseen` says whether a member that has not sent a Hello counts as supporting `protocol`.
   [[nodiscard]] bool all_speak(std::uint32_t protocol, const raft::Configuration& members,
                                const raft::Member& self, bool unheard) const {
     return std::ranges::all_of(raft::all_members(members), [&](const raft::Member& member) {

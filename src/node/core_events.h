@@ -1,5 +1,5 @@
-// What comes to the core thread, all through one queue, in the order of arrival.
-// Owned by: the queue, then the core loop. Any thread makes them.
+// Defines the events that other threads send to the core loop. All of them pass through one queue, the
+// CoreInbox, and are handled in order of arrival.
 #pragma once
 
 #include <cstdint>
@@ -19,12 +19,12 @@ namespace parley::node {
 
 struct PeerSaid {
   raft::Member from;
-  std::vector<PeerMessage> messages;  // that came together, in order
-  Place place;                        // of them all, in the bounded number of messages that wait
+  std::vector<PeerMessage> messages;  // Messages that arrived together, in order.
+  Place place;                        // One permit per message, which limits the number of queued messages.
 };
 struct HelloHeard {
   Hello hello;
-  bool is_admitted = false;  // its messages are taken
+  bool is_admitted = false;  // True if the peer passed admission and may send messages.
 };
 struct LinkUp {
   raft::Member peer;
@@ -33,10 +33,12 @@ struct LinkDown {
   raft::Member peer;
   LinkLoss why = LinkLoss::replaced;
 };
+// The peer `by` rejected this node's Hello.
 struct Refused {
   base::NodeId by;
   std::string reason;
 };
+// The disk thread has synced all batches up to this number.
 struct Persisted {
   std::uint64_t batch_number = 0;
 };
@@ -44,21 +46,23 @@ struct Fetched {
   raft::FetchRequest request;
   std::vector<raft::Entry> entries;
 };
-// Committed, but this node cannot apply it.
+// Writes that are committed, but that this node cannot apply and so has no results for. They must be retried.
 struct GivenBack {
   std::vector<PendingWritePtr> writes;
   std::vector<RemoteWriter> remote;
 };
+// The applier has failed or recovered.
 struct CannotApply {
   ApplyTrouble trouble;
 };
 struct StateCounted {
   chat::CountedState state;
 };
+// The node addresses that are recorded in the state, in response to CorePorts::read_announced_addresses().
 struct NodesKnown {
   std::vector<chat::NodeAddresses> nodes;
 };
-// Leadership is handed over, because this node is about to stop.
+// This node is about to stop, so it should hand over leadership.
 struct PrepareStop {};
 
 using CoreEvent =

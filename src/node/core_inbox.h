@@ -1,5 +1,6 @@
-// CoreInbox: the bounded queue of the core thread, which it wakes once for all that comes between two turns.
-// Owned by: the replica. Any thread pushes; take: the core thread.
+// CoreInbox is the bounded queue of events for the core loop. Only the first event in an empty queue wakes
+// the core thread, so there is one wake-up per loop iteration. Thread-safe: any thread may push, and the core
+// thread takes the events.
 #pragma once
 
 #include <condition_variable>
@@ -18,16 +19,15 @@ class CoreInbox {
   CoreInbox(const CoreInbox&) = delete;
   CoreInbox& operator=(const CoreInbox&) = delete;
 
-  // False, and `event` untouched, if the inbox is full or closed.
+  // Returns false, and leaves `event` unchanged, if the inbox is full or closed.
   [[nodiscard]] bool try_push(CoreEvent&& event);
-  // Waits for room; the core thread, which would wait for itself, goes beyond the bound until its next turn.
-  // False, and `event` untouched, if the inbox is closed.
+  // Blocks while the inbox is full. The core thread would deadlock if it waited, so it may exceed the
+  // capacity instead. Returns false, and leaves `event` unchanged, if the inbox is closed.
   [[nodiscard]] bool push_waiting(CoreEvent&& event);
 
-  // Everything there is.
   [[nodiscard]] std::deque<CoreEvent> take();
 
-  // Refuses what comes from now on, and answers whoever waits for what is inside.
+  // Rejects all further events, and calls cancel_event() for those that are still queued.
   void close();
 
  private:
@@ -41,7 +41,8 @@ class CoreInbox {
   bool closed_ = false;
 };
 
-// Answers whoever waits for an event that no turn will take.
+// Completes the requests in an event that the core loop will never handle. Writes that already have results
+// receive them, and all other requests fail.
 void turn_away(CoreEvent& event);
 
 }  // namespace parley::node

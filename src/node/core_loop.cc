@@ -15,18 +15,18 @@ namespace parley::node {
 namespace {
 
 constexpr std::chrono::milliseconds kAnnounceCheck{1000};
-constexpr std::chrono::milliseconds kAnnounceCheckYoung{250};  // while not all members are known
-// Short: one that found no leader is tried again soon, and a node whose addresses nobody knows serves a page
-// that cannot move on. Announced twice is announced once.
+constexpr std::chrono::milliseconds kAnnounceCheckYoung{250};  // Until all voters have announced themselves.
+// The deadline is short, so that an announcement that found no leader is retried soon. The web app cannot
+// fail over to a node whose addresses are unknown. A duplicate announcement is harmless.
 constexpr std::chrono::seconds kAnnounceDeadline{2};
 constexpr std::chrono::milliseconds kPleaEvery{500};
 constexpr std::chrono::milliseconds kRelayAddressesEvery{500};
 constexpr const char* kBeginsAnew = "This node has lost a part of its log, and begins anew; try another one.";
-// What a new leader may have to apply before it answers: a few milliseconds' work.
+// Limits the backlog that a follower must apply if it becomes leader to a few milliseconds of work.
 constexpr std::size_t kMostAppliedLater = 256;
 constexpr std::chrono::milliseconds kLongestAppliedLater{40};
 constexpr std::chrono::hours kSilentCountAsUpgraded{1};
-constexpr std::int64_t kMostTimeUnstamped_ms = std::int64_t{60} * 60 * 1000;  // of cluster time
+constexpr std::int64_t kMostTimeUnstamped_ms = std::int64_t{60} * 60 * 1000;
 
 }  // namespace
 
@@ -91,8 +91,8 @@ SteadyTime CoreLoop::next_wakeup() const {
   return next;
 }
 
-// A follower sends its clients' writes with its answer to the batch, in the same frame, so that they are with
-// the leader when that begins the next one.
+// Submits the waiting writes if group commit allows it. A follower forwards its writes in the same frame as
+// its acknowledgement of the previous batch, so they reach the leader in time for the next batch.
 void CoreLoop::release_gathered() {
   if (!batch_pace_.lets_go({.writes = gathered_.size(),
                             .is_batch_under_way = log_.has_batch_under_way(),
@@ -132,9 +132,10 @@ void CoreLoop::turn(std::deque<CoreEvent> events, SteadyTime now) {
   publish_status(false);
 }
 
-// ---- events ----
+// ---- Events ----
 
-// Whoever waits here for a leader waits for nothing once this node has lost some of its log.
+// A node whose log was rolled back no longer takes part in Raft, so requests fail instead of waiting for a
+// leader.
 void CoreLoop::on(PendingWritePtr& write) {
   if (memory_.has_lost()) {
     fail(*write, base::NodeTrouble::shutting_down, kBeginsAnew);
@@ -178,7 +179,7 @@ void CoreLoop::on(PeerSaid& said) {
 void CoreLoop::on_message(const raft::Member& from, PeerMessage& message) {
   if (auto* raft_message = std::get_if<RaftMessage>(&message)) {
     if (!raft::is_member(members_, from)) {
-      // Its connection is older than its removal.
+      // The peer connected before it was removed from the cluster.
       member_keeper_.heard_stranger(from, now_);
     }
     on_raft(from, *raft_message);
@@ -212,7 +213,7 @@ void CoreLoop::on_message(const raft::Member& from, PeerMessage& message) {
 }
 
 void CoreLoop::on_standing(const raft::Member& from, const Removal& said) {
-  look_for_removal();  // its own log may have told it in this turn
+  look_for_removal();  // This node's own log may have committed the removal in this iteration.
   if (!founding_ || is_removed_) {
     return;
   }
@@ -226,14 +227,14 @@ void CoreLoop::on_standing(const raft::Member& from, const Removal& said) {
   }
 }
 
-// Whoever leads answers.
+// Periodically tells all peers that this node's log was rolled back. Only the leader replies (rule 14).
 void CoreLoop::ask_to_begin_anew() {
   if (!memory_.has_lost() || begins_anew_ || now_ < next_plea_) {
     return;
   }
   next_plea_ = now_ + kPleaEvery;
   for (const auto& [id, member] : links_) {
-    // Lost, it is said again.
+    // The next report replaces a lost message.
     [[maybe_unused]] const bool sent = ports_.send(id, Removal{.word = Removal::Word::i_have_lost_some});
   }
 }
@@ -251,15 +252,15 @@ void CoreLoop::note_stamps(const std::vector<raft::Entry>& entries) {
 }
 
 void CoreLoop::on_raft(const raft::Member& from, const RaftMessage& message) {
-  // The connection is bound to who said Hello on it.
+  // Drop a message whose sender differs from the member in the connection's Hello.
   if (message.message.from != from) {
     return;
   }
   if (const auto* append = std::get_if<raft::AppendRequest>(&message.message.body)) {
-    // A node without state that is named by the cluster may get entry 1 as any other.
+    // A new member without data can also receive entry 1 through normal replication.
     if (!founding_ && !append->entries.empty() && append->entries.front().kind == raft::EntryKind::founding) {
       auto founding = raft::decode_founding(append->entries.front().data.view());
-      // Whoever leads and sends it has this node, in this life, among its members.
+      // The leader replicates only to members, so this incarnation belongs to the leader's cluster.
       if (!founding || !founder_.may_join()) {
         return;
       }
@@ -276,7 +277,7 @@ void CoreLoop::on_raft(const raft::Member& from, const RaftMessage& message) {
   const auto leader = log_.core().leader();
   const bool is_answer = std::holds_alternative<raft::HeartbeatResponse>(message.message.body);
   if (is_answer || std::holds_alternative<raft::HeartbeatRequest>(message.message.body)) {
-    // A node speaks for itself, and whoever leads for the majority.
+    // A follower reports its own free space. The leader reports the level of the majority.
     is_answer ? room_.heard(from, message.room) : room_.told(message.room);
   }
   if (is_answer) {
@@ -307,7 +308,8 @@ void CoreLoop::on(HelloHeard& heard) {
   } else if (asks_to_join(heard.hello)) {
     heard_newcomer(heard.hello, HeardFrom::itself);
   }
-  // Admitted or not: while no leader is known, whoever has the cluster's state is.
+  // Report non-members even if they were admitted, because admission accepts every node of this cluster while
+  // no leader is known.
   if (founding_ && heard.hello.cluster_id == founding_->cluster_id &&
       !raft::is_member(members_, heard.hello.self)) {
     member_keeper_.heard_stranger(heard.hello, now_);
@@ -315,7 +317,7 @@ void CoreLoop::on(HelloHeard& heard) {
   founder_.heard(heard.hello);
 }
 
-// Until it is taken in, another node may be reached under its id.
+// The address is recorded only once the candidate is a member. Until then, its id may belong to another node.
 void CoreLoop::heard_newcomer(const Hello& hello, HeardFrom whom) {
   if (raft::is_member(log_.core().configuration(), hello.self)) {
     addresses_.heard(hello);
@@ -323,13 +325,15 @@ void CoreLoop::heard_newcomer(const Hello& hello, HeardFrom whom) {
   member_keeper_.heard(hello, false, whom, now_);
 }
 
-// It was told to join, it was invited, or it is a member of this cluster that has lost its log. Not one that
-// is to found another cluster, and dials a wrong address.
+// Returns true if the Hello comes from a node without data that was started with `--join`, was added by an
+// operator, or is a member that lost its log. A node that is bootstrapping a different cluster and has
+// dialled a wrong address does not qualify.
 bool CoreLoop::asks_to_join(const Hello& hello) const {
   if (hello.has_state() || !founder_.has_state()) {
     return false;
   }
-  // From elsewhere an empty node with a voter's id may be a slip, while the voter only starts again.
+  // An empty node with a voter's id but another address may be misconfigured, while the voter is just
+  // restarting.
   const bool is_voters_id = std::ranges::find(log_.core().configuration().voters, hello.self.id,
                                               &raft::Member::id) != log_.core().configuration().voters.end();
   const chat::NodeAddresses* const known = addresses_.find_logged(hello.self.id);
@@ -337,7 +341,8 @@ bool CoreLoop::asks_to_join(const Hello& hello) const {
     return false;
   }
   const ListedNode self{self_.id, options_.addresses.peer_address};
-  // Those that its list names may all have been replaced since.
+  // Recognize a wiped member by its address, because all nodes in its `--cluster` list may have been
+  // replaced.
   const bool is_where_a_member_was =
       std::ranges::any_of(raft::all_members(log_.core().configuration()),
                           [&](const raft::Member& member) { return member.id == hello.self.id; }) &&
@@ -350,7 +355,7 @@ bool CoreLoop::asks_to_join(const Hello& hello) const {
 void CoreLoop::on(LinkUp& up) {
   links_.insert_or_assign(up.peer.id, up.peer);
   if (member_keeper_.speaks_newest_protocol(up.peer.id)) {
-    // Lost with the link, which then is made anew.
+    // If this message is lost, so is the link, and the next link sends the message again.
     [[maybe_unused]] const bool sent = ports_.send(up.peer.id, memory_.news());
   }
   founder_.accepted_by(up.peer);
@@ -364,7 +369,7 @@ void CoreLoop::on(LinkDown& down) {
     links_.erase(link);
   }
   founder_.lost(down.peer);
-  // Rule 10: only this node's own connection counts, and only if nobody answered at once.
+  // Start an early election only if this node's own link closed and the immediate reconnect failed (rule 10).
   if (down.why == LinkLoss::closed) {
     log_.connection_lost(down.peer, member_keeper_.candidacies(), now_);
   }
@@ -386,7 +391,7 @@ void CoreLoop::on(GivenBack& given_back) {
     writes_.submit(std::move(write), now_);
   }
   for (const RemoteWriter& origin : given_back.remote) {
-    // Lost if there is no link: the origin asks again.
+    // If the reply is lost, the origin resends the write.
     [[maybe_unused]] const bool sent = ports_.send(
         origin.origin.id, ForwardReply{.forward_id = origin.forward_id, .answer = ForwardFailure::lost});
   }
@@ -397,7 +402,7 @@ void CoreLoop::on(CannotApply& cannot) {
   state_.on_trouble(apply_trouble_);
   log_.may_lead(apply_trouble_.why.empty() && !is_stopping_);
   calls_.may_serve(apply_trouble_.why.empty() && !is_stopping_);
-  // At once: what apply gives back would be proposed here again.
+  // Give up leadership now. Otherwise this node would propose the writes that the applier returns again.
   member_keeper_.look_at_fitness();
 }
 
@@ -425,7 +430,7 @@ void CoreLoop::on(StatePlaced& placed) {
   if (!state_.on_placed(placed)) {
     return;
   }
-  // The new state has them: who waits for the result of one asks again.
+  // The snapshot already includes these entries, so they yield no results. Their writers must retry.
   GivenBack covered;
   for (ApplyItem& item : std::exchange(unoffered_.items, {})) {
     if (auto* write = std::get_if<PendingWritePtr>(&item.writer)) {
@@ -457,7 +462,7 @@ void CoreLoop::on(NodesKnown& known) {
   announce();
 }
 
-// ---- time ----
+// ---- Periodic work ----
 
 void CoreLoop::tick() {
   clock_.own_wall(ports_.wall_unix_ms(), now_);
@@ -476,14 +481,14 @@ void CoreLoop::tick() {
   calls_.tick(now_);
   found();
   for (const raft::Member& peer : founder_.take_offers()) {
-    // Offered again with the peer's next Hello, if this is lost on its way.
+    // If the offer is lost in transit, the peer's next Hello triggers another.
     if (!ports_.send(peer.id, FoundingOffer{*founding_})) {
       founder_.not_offered(peer);
     }
   }
   if (log_.core().configuration() != members_) {
     members_ = log_.core().configuration();
-    next_publish_ = now_;  // uploads must see the new voters before any later entry is applied
+    next_publish_ = now_;  // Uploads must see the new voters before any later entry is applied.
     admission_.set_members(members_);
     for (const Hello& hello : member_keeper_.taken_in()) {
       addresses_.heard(hello);
@@ -505,21 +510,21 @@ void CoreLoop::tick() {
 }
 
 void CoreLoop::mind_room() {
-  // What a leader finds out takes the place of what it was told.
+  // On the leader, the level that it computes replaces the level that the previous leader sent.
   room_.told(room_.of_majority(log_.core()));
   tell_writes_of_room();
   state_.room_is(room_.own());
   member_keeper_.is_sound(self_.id, room_.own() < Space::little && !apply_trouble_.needs_state);
 }
 
-// Before each batch: what the status says of full disks holds for the next write.
+// Also runs before each batch, so that writes are refused whenever the status reports full disks.
 void CoreLoop::tell_writes_of_room() {
   std::string why = room_.why_refused(log_.core());
   const Space room = why.empty() ? Space::plenty : room_.of_majority(log_.core());
   writes_.room_is(room, std::move(why));
 }
 
-// By its own log, if it was there when it happened.
+// Detects the removal of this node from its own log. A node that was offline gets a RemovalMessage instead.
 void CoreLoop::look_for_removal() {
   const bool is_member = raft::is_member(log_.core().configuration_at(log_.core().commit_index()), self_);
   if (std::exchange(is_member_, is_member) && !is_member) {
@@ -535,10 +540,12 @@ void CoreLoop::was_removed() {
   }
 }
 
-// The release before cannot read a log that was compacted, nor take a state: until the last node is upgraded
-// people may go back to it. A member that is silent is not waited for for ever.
+// Releases before peer protocol 1 can neither read a compacted log nor receive a snapshot, and an operator
+// may roll back until the last node is upgraded. So the first compaction waits until all members support the
+// protocol. A member that has sent no Hello is assumed to be upgraded after kAssumeUpgradedAfter.
 bool CoreLoop::may_compact() const {
-  // To begin after entry 1 it needs nobody: that is how a whole log names a state from elsewhere.
+  // A compaction point at entry 1 does not count. A complete log uses it to name a state file that came from
+  // elsewhere.
   const bool was_compacted = log_.core().compaction().index > raft::Index(1);
   return founder_.has_state() &&
          (was_compacted || common_command_.all_speak(kPeerProtocol, log_.core().configuration(), self_,
@@ -568,7 +575,8 @@ void CoreLoop::redial() {
   }
 }
 
-// The leader takes no part: a node that reaches the leader learns all addresses from the log.
+// Sends the members' addresses to the other followers. The leader neither sends nor receives them, because a
+// node that reaches the leader learns all addresses from the log.
 void CoreLoop::relay_addresses() {
   if (now_ < next_relay_ || status_.is_leader || !founder_.has_state()) {
     return;
@@ -577,7 +585,7 @@ void CoreLoop::relay_addresses() {
   const PeersStored news{.places = {}, .addresses = addresses_.to_relay(links_, members_)};
   for (const auto& [id, member] : links_) {
     if (member != status_.leader && member_keeper_.speaks_newest_protocol(id)) {
-      [[maybe_unused]] const bool sent = ports_.send(id, news);  // the next round replaces a lost message
+      [[maybe_unused]] const bool sent = ports_.send(id, news);  // The next round replaces a lost message.
     }
   }
 }
@@ -593,7 +601,7 @@ void CoreLoop::found() {
   }
 }
 
-// Rule 1: it is told, and offered, only once it is stored.
+// Entry 1 is reported to the rest of the node, and offered to peers, only once it is on disk (rule 1).
 void CoreLoop::founded() {
   if (founder_.has_state() || !founding_ || log_.core().stored_index().is_none() ||
       !log_.is_install_stored()) {
@@ -608,16 +616,18 @@ void CoreLoop::founded() {
   take_output();
 }
 
-// Something expires; or something will, and time that no entry has kept would be lost with this leader: in a
-// quiet cluster that changes its leader now and then nothing would ever expire.
+// A Tick is due when something has expired. It is also due when something will expire and much cluster time
+// has passed since the last entry. A change of leader loses that time, so in an idle cluster with occasional
+// elections nothing would ever expire.
 bool CoreLoop::is_tick_due() const {
   const std::int64_t next_expiry_ms = progress_.next_expiry_ms.load(std::memory_order_relaxed);
   return next_expiry_ms <= clock_.cluster_time_ms(now_) ||
          (next_expiry_ms != INT64_MAX && clock_.unstamped_ms(now_) >= kMostTimeUnstamped_ms);
 }
 
-// The leader's own commands: RaiseFormat, Sweep, Tick and CompareStates, one in flight, and only while
-// nobody's write waits (rule 9), or house_pace.h says that it is time all the same.
+// Checks the announced addresses. On the leader, also proposes the next maintenance command (RaiseFormat,
+// Sweep, Tick or CompareStates). Only one is in flight at a time, and MaintenanceThrottle limits their rate
+// (rule 9).
 void CoreLoop::keep_house() {
   if (founder_.has_state() && now_ >= next_announce_) {
     const bool knows_all = std::ranges::all_of(members_.voters, [this](const raft::Member& member) {
@@ -636,7 +646,8 @@ void CoreLoop::keep_house() {
   if (!log_.status().can_commit || !apply_trouble_.why.empty() || !pace_.is_time(is_idle, now_)) {
     return;
   }
-  // Rule 19. A state of the first format has no rooms or files, and its next account command raises it.
+  // Raise the state format once all members support the newest one (rule 19). A state in the first format is
+  // skipped, because it has no rooms or files, and its next account command raises it.
   const chat::StateFormat format = progress_.format.load(std::memory_order_relaxed);
   if (format > chat::StateFormat::first && format < chat::kNewestStateFormat &&
       common_command_.of(log_.core().configuration(), self_, 0) >=
@@ -674,13 +685,13 @@ void CoreLoop::announce() {
   write->command = base::Payload(chat::encode(own));
   write->deadline = now_ + kAnnounceDeadline;
   write->place = std::move(*place);
-  // What came of it is seen in the state at the next look; the deadline alone decides when to try again.
+  // The result is ignored. The next check reads the state again, and retries if the deadline has passed.
   write->done = [](const base::Result<chat::CommandResult>&) {};
   announced_until_ = write->deadline;
   writes_.submit(std::move(write), now_);
 }
 
-// ---- output ----
+// ---- Output ----
 
 void CoreLoop::send(raft::Message message) {
   RaftMessage out{.message = std::move(message)};
@@ -696,12 +707,12 @@ void CoreLoop::send(raft::Message message) {
     return;
   }
   const base::NodeId to = out.message.to.id;
-  // Lost messages are part of the protocol.
+  // Raft tolerates lost messages.
   [[maybe_unused]] const bool sent = ports_.send(to, std::move(out));
 }
 
-// A stamp counts once its entry is in the log: one that was refused, here or of a stale leader, has kept no
-// time.
+// The clock observes a timestamp only when its entry goes into the log. A refused proposal, or an entry from
+// a stale leader, must not count as logged time.
 bool CoreLoop::store(raft::StorageBatch& batch) {
   note_stamps(batch.entries);
   return ports_.store(batch);
@@ -711,7 +722,7 @@ void CoreLoop::take_output() {
   bool is_settled = false;
   while (!is_settled) {
     LogOutput output = log_.take_output(now_);
-    // A new leader takes what waits for it: that gives out more, now and not a tick later.
+    // A status change can release waiting requests, which produces more output. Handle it in this iteration.
     is_settled = !output.status_changed;
     if (output.status_changed) {
       on_status();
@@ -745,7 +756,7 @@ void CoreLoop::on_status() {
   publish_status(true);
 }
 
-// Nobody waits for the rows of a follower at which nobody reads or watches, and many at once cost it less.
+// A follower may delay applying entries while no writer, read or watch needs them. Larger batches cost less.
 bool CoreLoop::may_apply_later() const {
   const bool follows = status_.leader && !status_.is_leader && !status_.is_candidate;
   return follows && !is_awaited_ && unoffered_.ready.empty() && !unoffered_.change &&

@@ -1,7 +1,11 @@
-// CoreLoop: the heart of a node: everything that touches the ordered log. Passive: turn() is given all events
-// that have arrived, and what time it is; then nothing is left to do until the next event or next_wakeup().
-// In each turn all received messages are stepped first, then at most one tick (a tick that comes late counts
-// once), then the output is taken. Owned by: the replica. Core thread alone.
+// CoreLoop drives Raft and every component that depends on it: request routing, bootstrap, membership,
+// snapshots and maintenance. It acts on the rest of the node only through CorePorts.
+//
+// run_iteration() first handles all events that have arrived, then runs at most one tick, and finally passes
+// on the log's output. A late tick counts only once, so a stalled process does not mistake its own delay for
+// a timeout. After that, there is nothing to do until the next event or until next_wakeup().
+//
+// Passive. Used only on the core thread.
 #pragma once
 
 #include <cstdint>
@@ -37,64 +41,71 @@
 
 namespace parley::node {
 
-// For the apply thread. In order; within one: another state, entries, reads.
+// Work for the apply thread, which handles batches in order. Within a batch, it first switches to another
+// state if `change` is set, then applies `items`, and then serves the reads in `ready`.
 struct ApplyBatch {
   std::optional<StateChange> change;
   std::vector<ApplyItem> items;
   std::vector<ReadyReads> ready;
 };
+// Tells the apply thread to copy the state into `file`, for a snapshot or a backup.
 struct CopyState {
   std::uint64_t id = 0;
   std::string file;
 };
+// Tells the apply thread to discard a state that differed from the majority's at `compared_at` (rule 13).
 struct GiveUpState {
   base::Position counted_at;
 };
 using ApplyWork = std::variant<ApplyBatch, PendingRead, CopyState, GiveUpState>;
 
-// What the core loop does to the rest of the node. None of it blocks.
+// The operations through which the core loop acts on the rest of the node. None of them blocks.
 class CorePorts : public StatePorts {
  public:
-  // After all that a turn sends.
+  // Sends the queued peer messages. It is called at the end of each loop iteration.
   virtual void flush() = 0;
   [[nodiscard]] virtual bool store(raft::StorageBatch& batch) = 0;
   [[nodiscard]] virtual bool fetch(raft::FetchRequest& request) = 0;
-  // False, and the batch untouched: the queue is full, offer it again.
+  // Queues the batch for the apply thread. Returns false, and leaves `batch` unchanged, if the queue is full.
   [[nodiscard]] virtual bool apply(ApplyBatch& batch) = 0;
-  // Somebody watches at this node: what is committed is to be applied at once.
+  // Returns true if this node has open watches, in which case committed entries must be applied without
+  // delay.
   [[nodiscard]] virtual bool is_watched() const = 0;
-  // Has a peer's call answered, on another thread. False, and the call untouched: too many are under way.
+  // Passes a peer's call to another thread to be answered. Returns false, and leaves `forward` unchanged, if
+  // too many calls are in progress.
   [[nodiscard]] virtual bool serve_call(const raft::Member& origin, ForwardCall& forward) = 0;
-  // Entry 1 is on this node's disk, or was found there. Once.
+  // Called once: when entry 1 has been stored, or at startup if the log already has it.
   virtual void founded(const raft::Founding& founding) = 0;
-  // This node is no member any more, for good. Once.
+  // Called once, when this node learns that it was permanently removed from the cluster.
   virtual void removed() = 0;
-  // Its log has lost what it had acknowledged, and the others can do without it: it is to start again with an
-  // empty folder. Once.
+  // Called once, when this node's log has lost acknowledged entries and the cluster can do without the node.
+  // The node must then restart with an empty data folder (rule 14).
   virtual void begin_anew() = 0;
-  // wal::Log::remember. False: not now.
+  // Stores in this node's log how far each member's log was on disk (rule 14). Returns false if the caller
+  // must retry later.
   [[nodiscard]] virtual bool remember(const std::vector<raft::StoredPlace>& places) = 0;
   virtual void set_peers(std::vector<PeerAddresses> peers) = 0;
-  // The announced addresses in the state; a NodesKnown event is the answer, if any.
+  // Starts reading the announced node addresses from the state. If the read succeeds, the core loop receives
+  // an AnnouncedAddressesRead event.
   virtual void ask_nodes() = 0;
-  // With the wall time that commands are stamped with, as far as this node knows.
+  // `wall_unix_ms` is this node's estimate of the cluster's wall time at the moment `at`.
   virtual void publish(NodeStatus status, std::int64_t wall_unix_ms, SteadyTime at) = 0;
-  // What the node's clock says; the core loop itself reads none.
+  // Reads the node's wall clock. The core loop never reads a clock directly.
   [[nodiscard]] virtual std::int64_t wall_unix_ms() = 0;
-  // Goes on while the machine sleeps: for what is told of how old an answer is.
+  // Reads a clock that keeps running while the machine is suspended. It measures the age of stale reads.
   [[nodiscard]] virtual BootTime boot_time() = 0;
-  // Of the apply thread: Applier::give_up_state. False: not now.
+  // Queues a DiscardState for the apply thread. Returns false if the caller must retry later.
   [[nodiscard]] virtual bool give_up_state(base::Position counted_at) = 0;
-  // For a founding, from the OS.
+  // Returns a random cluster id and state seed for a new cluster.
   [[nodiscard]] virtual FoundingSecrets make_secrets() = 0;
 };
 
 struct CoreLoopOptions {
-  std::vector<ListedNode> listed;
-  std::vector<std::string> join;               // addresses of whoever may take this node in
-  bool only_joins = false;                     // it founds no cluster, whatever the list says
-  std::vector<base::NodeId> former_members{};  // see BootstrapGuard::must_be_empty
-  chat::AnnounceNode addresses;                // of this node, to be announced in the log
+  std::vector<ListedNode> listed;              // The `--cluster` list.
+  std::vector<std::string> join;               // Addresses of nodes to ask for admission.
+  bool only_joins = false;                     // If true, this node never bootstraps a cluster.
+  std::vector<base::NodeId> former_members{};  // See BootstrapGuard::must_be_empty.
+  chat::AnnounceNode addresses;                // This node's addresses, to be announced in the log.
   std::chrono::milliseconds tick{20};
   WriteLimits writes;
   ReadLimits reads;
@@ -103,29 +114,29 @@ struct CoreLoopOptions {
   std::chrono::milliseconds founds_alone_after{0};
   raft::StewardshipLimits stewardship;
   LogRetention retention;
-  std::string state_file;                        // as the log names it
-  std::vector<raft::StoredPlace> stored_places;  // what the log remembers
-  std::uint64_t first_forward_id = 1;  // random in every process: of writes and calls that are forwarded
+  std::string state_file;                        // The name of the state file, as recorded in the log.
+  std::vector<raft::StoredPlace> stored_places;  // Recovered from the log (rule 14).
+  std::uint64_t first_forward_id = 1;  // For forwarded writes and calls. Random in each process run.
 };
 
 class CoreLoop final : private RaftWorld {
  public:
-  // `founding`: entry 1, if the log has it. `last_stamp`: the newest in the log.
+  // `record` is the content of entry 1, if the log has it. `last_stamp` is the newest timestamp in the log.
   CoreLoop(raft::Core core, std::optional<raft::Founding> founding, chat::Stamp last_stamp,
            CoreLoopOptions options, CorePorts& ports, Admission& admission, const ApplyProgress& progress,
            std::shared_ptr<Places> writes_under_way, SteadyTime now);
 
   void turn(std::deque<CoreEvent> events, SteadyTime now);
   [[nodiscard]] SteadyTime next_wakeup() const;
-  // Answers everything that waits. Nothing may be called after it.
+  // Fails all pending requests. No other method may be called afterwards.
   void stop();
 
-  // For checkers.
+  // These accessors are for the simulator's checkers.
   [[nodiscard]] const raft::Core& core() const { return log_.core(); }
   [[nodiscard]] const MemoryKeeper& memory() const { return memory_; }
 
  private:
-  // RaftWorld
+  // Implementation of RaftPorts.
   void send(raft::Message message) override;
   [[nodiscard]] bool store(raft::StorageBatch& batch) override;
   [[nodiscard]] bool fetch(raft::FetchRequest& request) override { return ports_.fetch(request); }
@@ -214,26 +225,26 @@ class CoreLoop final : private RaftWorld {
   };
   using Gathered = std::variant<PendingWritePtr, GatheredForward>;
 
-  std::deque<Gathered> gathered_;  // in the order of arrival
+  std::deque<Gathered> gathered_;  // Writes that wait for group commit, in order of arrival.
   BatchPace batch_pace_;
   LogStatus status_;
-  std::optional<raft::Founding> founding_;       // entry 1, stored or about to be
-  std::vector<PeerAddresses> peers_;             // what the transport was told last
-  std::set<base::NodeId> guests_;                // the same
-  raft::Configuration members_;                  // what the admission was told last
-  std::map<base::NodeId, SteadyTime> heard_at_;  // any message
-  std::map<base::NodeId, raft::Member> links_;   // that are up
-  ApplyBatch unoffered_;
-  bool is_awaited_ = false;  // by a writer: something in it
+  std::optional<raft::Founding> founding_;  // Entry 1. It may not be on disk yet.
+  std::vector<PeerAddresses> peers_;        // As last passed to the transport.
+  std::set<base::NodeId> guests_;           // Non-members that may connect, as last passed to admission_.
+  raft::Configuration members_;             // As last passed to admission_.
+  std::map<base::NodeId, SteadyTime> heard_at_;  // When each peer's last message arrived.
+  std::map<base::NodeId, raft::Member> links_;   // The peers whose link is up.
+  ApplyBatch unoffered_;                         // Work that has not been passed to the apply thread yet.
+  bool is_awaited_ = false;                      // A writer is waiting for an entry in apply_batch_.
   SteadyTime offered_at_;
   ApplyTrouble apply_trouble_;
   bool is_stopping_ = false;
-  bool is_member_ = false;  // as far as is committed here
+  bool is_member_ = false;  // According to the newest configuration that this node knows to be committed.
   bool is_removed_ = false;
   bool begins_anew_ = false;
-  std::optional<LogPlace> housekeeping_;  // the node's own command in the log
+  std::optional<LogPlace> housekeeping_;  // The maintenance command in flight.
   HousePace pace_;
-  SteadyTime announced_until_;  // an announcement is under way
+  SteadyTime announced_until_;  // No new announcement is submitted before this time.
   SteadyTime next_plea_;
   SteadyTime next_relay_;
   SteadyTime next_tick_;

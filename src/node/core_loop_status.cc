@@ -1,4 +1,4 @@
-// What a core loop says of itself and of the others.
+// Implements the methods of CoreLoop that build and publish the NodeStatus.
 #include <algorithm>
 
 #include "node/core_loop.h"
@@ -23,6 +23,7 @@ bool is_voter_in_every_quorum(const raft::Configuration& members, const raft::Me
 
 }  // namespace
 
+// Returns the most serious problem of this node as text for the operator, or an empty string if all is well.
 std::string CoreLoop::trouble() const {
   if (is_removed_) {
     return "this node was removed from its cluster";
@@ -70,7 +71,7 @@ PeerView CoreLoop::view_of(const raft::Member& member, bool is_voter, const raft
     view.http_address = logged->http_address;
   }
   if (member == self_) {
-    // Its own it knows before they are announced.
+    // Use the options, because this node's addresses may not have been announced in the log yet.
     view.peer_address = options_.addresses.peer_address;
     view.client_address = options_.addresses.client_address;
     view.http_address = options_.addresses.http_address;

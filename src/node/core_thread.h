@@ -1,6 +1,8 @@
-// CoreThread: the thread on which the core loop turns. In parleyd that is the one of the connections
-// (gateway/core_on_loop.h): nearly all that the core hears and says passes there, and each change of threads
-// would cost a wake-up. Owned by: the replica. begin, end: another thread; the rest: any.
+// CoreThread is the interface to the thread that runs the core loop. In parleyd, this is the network thread
+// (see gateway/core_on_loop.h). Almost all input and output of the core loop passes through that thread, and
+// every handoff to another thread would cost a wake-up.
+//
+// start() and stop() must be called from another thread. The other methods are thread-safe.
 #pragma once
 
 #include <chrono>
@@ -13,20 +15,20 @@ namespace parley::node {
 
 class CoreThread {
  public:
-  // Says when the next one is due, at the latest.
+  // Runs one loop iteration, and returns the latest time at which the next one must start.
   using Turn = std::move_only_function<SteadyTime()>;
 
   virtual ~CoreThread() = default;
-  // The first turn comes at once.
+  // Starts calling `iteration` repeatedly. The first call happens at once.
   virtual void begin(Turn turn) = 0;
-  // A turn will begin after this call; one for many calls.
+  // Ensures that an iteration starts after this call. Several calls may result in a single iteration.
   virtual void wake() = 0;
   [[nodiscard]] virtual bool is_this_thread() const = 0;
-  // No turn is running or will come once it has returned.
+  // Waits for a running iteration to finish, and starts no further ones.
   virtual void end() = 0;
 };
 
-// One that does nothing else: for a node without sockets.
+// Returns a CoreThread that runs only the core loop, for a node that has no network thread.
 [[nodiscard]] std::shared_ptr<CoreThread> make_own_core_thread();
 
 }  // namespace parley::node

@@ -1,6 +1,6 @@
-// Freshness: as of when a stale read of this node is right: the latest moment at which this node asked a
-// question that a leader, confirmed by its quorum, answered with a position that the readable state has by
-// now. Owned by: the replica. Any thread.
+// Freshness computes the age that stale reads report. It stores the last time at which this node's readable
+// state is known to have been current. That is the time at which the node requested the newest successful
+// read barrier whose position the state has reached. Thread-safe.
 #pragma once
 
 #include <algorithm>
@@ -17,15 +17,18 @@ namespace parley::node {
 
 class Freshness {
  public:
-  // `clock`: goes on while the machine sleeps, as what it knows gets older. Called on any thread.
+  // `clock` must keep running while the machine is suspended, because the state ages then too. It may be
+  // called on any thread.
   explicit Freshness(std::function<BootTime()> clock) : clock_(std::move(clock)) {}
 
   [[nodiscard]] BootTime now() const { return clock_(); }
+  // Records that the state has reached the position of a barrier that was requested at `requested_at`.
   void as_of(BootTime asked_at) {
     const std::scoped_lock lock(mutex_);
     asked_at_ = asked_at_ ? std::max(*asked_at_, asked_at) : asked_at;
   }
-  // Taken before a snapshot begins, it is true of the snapshot.
+  // Returns the last time at which the state is known to have been current. Call this before opening a read
+  // snapshot, so that the result also holds for that snapshot.
   [[nodiscard]] std::optional<BootTime> asked_at() const {
     const std::scoped_lock lock(mutex_);
     return asked_at_;

@@ -1,7 +1,9 @@
-// HousePace: when a leader may propose a command of its own (Sweep, Tick): while nobody's write waits (rule
-// 9), and once in a while although one does. Under a load that never ends, what was deleted and what has
-// expired would otherwise stay for ever; a step of at most 500 rows a second is all that the load pays.
-// Passive. Owned by: the core loop. Core thread alone.
+// MaintenanceThrottle decides when the leader may propose a maintenance command such as Sweep or Tick. It
+// allows one whenever no client write is waiting (rule 9), and otherwise once a second. Without that
+// exception, deleted and expired data would never be removed under constant load. The cost to clients is one
+// step of at most 500 rows per second.
+//
+// Passive. Used only on the core thread.
 #pragma once
 
 #include <chrono>

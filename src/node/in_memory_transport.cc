@@ -22,11 +22,11 @@ enum class PacketKind : std::uint8_t { dial, accept, refuse, hello, frame, close
 struct InMemoryPacket {
   PacketKind kind = PacketKind::frame;
   std::shared_ptr<InMemoryEndpoint> from;
-  Hello hello;        // dial, accept, hello
-  std::string bytes;  // frame; refuse: the reason
+  Hello hello;        // Set in `dial`, `accept` and `hello` packets.
+  std::string bytes;  // The encoded frame, or the reason in a `refuse` packet.
 };
 
-// Where packets for one life of a node arrive.
+// The queue of incoming packets for one process run of a node.
 class InMemoryEndpoint {
  public:
   explicit InMemoryEndpoint(base::NodeId id) : id_(id) {}
@@ -68,7 +68,7 @@ class InMemoryEndpoint {
   bool is_closed_ = false;
 };
 
-// ---- network ----
+// ---- InMemoryNetwork ----
 
 void InMemoryNetwork::cut_one_way(base::NodeId from, base::NodeId to) {
   const std::scoped_lock lock(mutex_);
@@ -102,7 +102,7 @@ void InMemoryNetwork::close(const EndpointPtr& endpoint) {
   const std::scoped_lock lock(mutex_);
   std::erase_if(endpoints_, [&](const auto& item) { return item.second == endpoint; });
   for (const auto& [address, other] : endpoints_) {
-    // A node behind a cut does not see the connection close.
+    // A node that is cut off from the endpoint does not see the connection close.
     if (cut_.contains({endpoint->id(), other->id()}) || isolated_.contains(endpoint->id()) ||
         isolated_.contains(other->id())) {
       continue;
@@ -122,7 +122,7 @@ bool InMemoryNetwork::is_cut(base::NodeId from, base::NodeId to) const {
   return cut_.contains({from, to}) || isolated_.contains(from) || isolated_.contains(to);
 }
 
-// ---- transport ----
+// ---- InMemoryTransport ----
 
 InMemoryTransport::InMemoryTransport(InMemoryNetwork& network, std::string address)
     : network_(network), address_(std::move(address)) {}
@@ -151,7 +151,7 @@ void InMemoryTransport::stop() {
 }
 
 bool InMemoryTransport::deliver(const EndpointPtr& to, InMemoryPacket packet) const {
-  // What is cut off vanishes; the sender learns nothing.
+  // A packet across a cut is dropped, but appears to the sender to have been sent.
   if (network_.is_cut(self_->id(), to->id())) {
     return true;
   }
@@ -221,7 +221,8 @@ void InMemoryTransport::run() {
   }
 }
 
-// Who sends to a process that is gone learns it as soon as the network lets the answer through.
+// Drops the links to nodes that have stopped. While the network is cut, the link stays up, because a real
+// sender would not receive the connection reset either.
 void InMemoryTransport::notice_closed() {
   std::vector<EndpointPtr> closed;
   {
@@ -306,7 +307,7 @@ void InMemoryTransport::take(InMemoryPacket& packet) {
       {
         const std::scoped_lock lock(mutex_);
         if (std::ranges::find(peers_, by, &PeerAddresses::id) == peers_.end()) {
-          by = {};  // dialled as whoever answers
+          by = {};  // The peer was dialled without an id.
         }
       }
       handler_->on_refused(by, packet.bytes);

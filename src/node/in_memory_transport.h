@@ -1,5 +1,5 @@
-// InMemoryNetwork and InMemoryTransport: nodes of one process talk as over a network that a test can cut.
-// Frames go through the real codec. Owned by: the test, and it outlives the nodes. Any thread.
+// InMemoryTransport connects nodes that run in one test process, through an InMemoryNetwork that the test can
+// partition. Messages pass through the real codec. Both classes are thread-safe and must outlive the nodes.
 #pragma once
 
 #include <chrono>
@@ -24,10 +24,10 @@ class InMemoryEndpoint;
 
 class InMemoryNetwork {
  public:
-  // What `from` sends does not reach `to` any more, silently, as over a cut cable; the connections stay open.
+  // Silently drops everything that `from` sends to `to`. The connections stay open.
   void cut_one_way(base::NodeId from, base::NodeId to);
   void cut(base::NodeId one, base::NodeId other);
-  // Every link between this node and all others.
+  // Cuts `node` off from all other nodes, in both directions.
   void isolate(base::NodeId node);
   void heal();
 
@@ -36,7 +36,7 @@ class InMemoryNetwork {
   using EndpointPtr = std::shared_ptr<InMemoryEndpoint>;
 
   void listen(const std::string& address, EndpointPtr endpoint);
-  // Its connections break, and the others notice.
+  // Closes the endpoint and notifies the other nodes, unless they are cut off from it.
   void close(const EndpointPtr& endpoint);
   [[nodiscard]] EndpointPtr find(const std::string& address) const;
   [[nodiscard]] bool is_cut(base::NodeId from, base::NodeId to) const;
@@ -49,7 +49,7 @@ class InMemoryNetwork {
 
 class InMemoryTransport final : public Transport {
  public:
-  // `address`: where others dial this node.
+  // `address` is the address at which other nodes dial this node.
   InMemoryTransport(InMemoryNetwork& network, std::string address);
   ~InMemoryTransport() override;
   InMemoryTransport(const InMemoryTransport&) = delete;
@@ -73,7 +73,7 @@ class InMemoryTransport final : public Transport {
     std::size_t next_address = 0;
   };
 
-  // With mutex_ held.
+  // The next three methods require mutex_ to be held.
   [[nodiscard]] bool leads_to(const PeerAddresses& peer, const EndpointPtr& endpoint) const;
   [[nodiscard]] bool is_named(base::NodeId id, const EndpointPtr& endpoint) const;
   [[nodiscard]] bool is_linked(const PeerAddresses& peer) const;
@@ -89,13 +89,14 @@ class InMemoryTransport final : public Transport {
   EndpointPtr self_;
   PeerHandler* handler_ = nullptr;
 
-  std::mutex mutex_;  // guards what follows
+  std::mutex mutex_;  // Guards the next three members.
   Hello hello_;
   std::vector<PeerAddresses> peers_;
   std::map<base::NodeId, Link> links_;
 
-  // The transport's thread alone.
-  std::map<std::pair<base::NodeId, std::string>, Dial> dials_;  // with its address: of a peer without an id
+  // Only the transport's thread uses dials_ and admitted_.
+  // The key of dials_ is the peer's id, plus its first address if the peer has no id.
+  std::map<std::pair<base::NodeId, std::string>, Dial> dials_;
   std::map<EndpointPtr, Speaker> admitted_;
   std::jthread thread_;
 };

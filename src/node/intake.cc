@@ -24,7 +24,7 @@ Intake::Intake(const ReplicaLimits& limits, const StatusBoard& board, CoreInbox&
       call_places_(std::make_shared<Places>(limits.max_calls)),
       call_bytes_(std::make_shared<Places>(limits.max_call_bytes)) {}
 
-// What a queue did not take: it is full, or the node is ending.
+// Fails a request that could not be queued, because the queue is full or the node is shutting down.
 template <class Pending>
 void Intake::fail_unqueued(Pending& pending) const {
   if (is_closing_) {
@@ -127,7 +127,7 @@ void Intake::messages(const raft::Member& from, std::vector<PeerMessage> message
     return;
   }
   CoreEvent event = PeerSaid{from, std::move(messages), std::move(*place)};
-  // Full or closed: lost messages are part of the protocol.
+  // A full or closed inbox drops the messages. The peer protocol tolerates that.
   [[maybe_unused]] const bool posted = inbox_.try_push(std::move(event));
 }
 

@@ -1,5 +1,6 @@
-// Intake: what clients of this node and its peers bring, on its way to the core and to the state. Each takes
-// a place in a bounded number of them, or is answered at once. Owned by: the replica. Any thread.
+// RequestIntake is the entry point for client requests and peer messages. It acquires a permit for each, and
+// queues it for the core loop or, in the case of a stale read, for the apply thread. A request that gets no
+// permit fails at once. Thread-safe.
 #pragma once
 
 #include <atomic>
@@ -21,13 +22,14 @@ class Intake {
 
   void write(const chat::Command& command, Deadline deadline, WriteCallback done);
   void read(ReadMode mode, Deadline deadline, ReadCallback done);
-  // The node's own, of what has been applied; without a place.
+  // Reads the applied state for the node's own use. Such a read needs no permit.
   void read_applied(ReadCallback done);
   void call_leader(CallToLeader call, ApiCallback done);
-  // Lost where there is no room: lost messages are part of the protocol.
+  // Drops the messages if no permit is free. The peer protocol tolerates lost messages.
   void messages(const raft::Member& from, std::vector<PeerMessage> messages);
 
-  // From now on who finds no room is told that the node is shutting down. False: it was closed before.
+  // From now on, a request that cannot be queued fails as "shutting down" instead of "overloaded". Returns
+  // false if close() was called before.
   [[nodiscard]] bool close() { return !is_closing_.exchange(true); }
 
   [[nodiscard]] const std::shared_ptr<Places>& write_places() const { return write_places_; }

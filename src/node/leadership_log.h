@@ -1,5 +1,5 @@
-// LeadershipLog: the last changes of leader as this node saw them, each with the time that it took. Passive.
-// Owned by: the core loop. Core thread alone.
+// LeaderHistory records the most recent changes of leader that this node has seen, and how long the cluster
+// was without a leader each time. Passive. Used only on the core thread.
 #pragma once
 
 #include <cstdint>
@@ -15,9 +15,10 @@ namespace parley::node {
 class LeadershipLog {
  public:
   void on_status(const LogStatus& status, std::int64_t wall_unix_ms, SteadyTime now);
-  // A sign of life from the present leader (on the leader: its lease holds).
+  // Call this when a message from the current leader arrives. The leader itself calls it while its lease
+  // holds.
   void heard_leader(SteadyTime now) { heard_at_ = now; }
-  // The last 20, oldest first.
+  // Returns the last 20 changes, oldest first.
   [[nodiscard]] const std::vector<LeaderChange>& changes() const { return changes_; }
 
  private:

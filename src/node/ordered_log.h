@@ -1,6 +1,6 @@
-// OrderedLog: all that the rest of the node needs of replication: propose, committed entries, barrier,
-// status. RaftLog implements it; another ordered log could stand in for it. Passive. Owned by: the replica.
-// Core thread alone.
+// OrderedLog is the interface through which the request routers use replication: they propose entries,
+// request read barriers and read the status. RaftLog implements it, but nothing here depends on how the
+// entries are replicated. Passive. Used only on the core thread.
 #pragma once
 
 #include <cstdint>
@@ -14,28 +14,29 @@
 
 namespace parley::node {
 
-// Where an entry lies: the same position in another term is another entry.
+// Identifies a log entry. The position alone is not enough, because another term can put a different entry
+// there.
 struct LogPlace {
   base::Position position;
   raft::Term term;
   auto operator<=>(const LogPlace&) const = default;
 };
 
-// Nothing happened in any of these cases.
+// Explains why a proposal was refused. In every case, nothing was appended.
 enum class ProposeRefusal : std::uint8_t { not_leader, overloaded, handing_over };
 
 struct BarrierAnswer {
   std::uint64_t barrier_id = 0;
-  // A read that was asked for before this barrier may be answered from state that has applied this. Nothing:
-  // ask again.
+  // Reads that arrived before the barrier was requested may run once the state has applied this position. If
+  // it is nullopt, the barrier failed and must be requested again.
   std::optional<base::Position> position;
 };
 
 struct LogOutput {
-  std::vector<raft::Entry>
-      committed;  // committed *and* stored in this node's own log (rule 3), in order, no gap
+  // Entries that are committed *and* stored in this node's own log (rule 3), in order and without gaps.
+  std::vector<raft::Entry> committed;
   std::vector<BarrierAnswer> barriers;
-  bool status_changed = false;  // leader, term or role differ from the last output
+  bool status_changed = false;  // The leader, term or role has changed since the last output.
 };
 
 struct LogStatus {
@@ -44,22 +45,24 @@ struct LogStatus {
   raft::Term term;
   std::optional<raft::Member> leader;
   base::Position commit;
-  base::Position last;      // of the log
-  base::Position stored;    // of the log, on this node's disk
-  bool can_commit = false;  // leader: in touch with a quorum, and an entry of its own term is committed
+  base::Position last;    // The last entry of the log.
+  base::Position stored;  // The last entry that is on this node's disk.
+  // True on a leader that is in contact with a quorum and has committed an entry of its own term.
+  bool can_commit = false;
 };
 
 class OrderedLog {
  public:
   virtual ~OrderedLog() = default;
-  // The leader appends `entry`. It may be lost when the leadership changes: then another term's entry is
-  // committed at its position.
+  // Appends `entry` if this node is the leader. The entry may be lost when the leader changes; an entry of
+  // another term is then committed at its position.
   [[nodiscard]] virtual std::expected<LogPlace, ProposeRefusal> propose(base::Payload entry) = 0;
-  // The answer comes in LogOutput::barriers; it may be lost.
+  // The result arrives in LogOutput::barriers. It may never arrive, so the caller must retry after a timeout.
   virtual void barrier(std::uint64_t barrier_id) = 0;
-  // The state machine has it; lets more committed entries come out.
+  // Reports that the state machine has applied `position`, which lets the log deliver more committed entries.
   virtual void applied(base::Position position) = 0;
-  // Rule 16: a node that cannot apply hands over at once, and does not campaign until it can again.
+  // While `allowed` is false, this node gives up leadership and does not campaign. A node that cannot apply
+  // entries must not lead (rule 16).
   virtual void may_lead(bool allowed) = 0;
   [[nodiscard]] virtual LogStatus status() const = 0;
 };

@@ -18,7 +18,8 @@ namespace {
 
 namespace wire = parley::internal::v1;
 
-// What makes a frame useless; thrown inside decode_frame alone, where a bad frame is bad as a whole.
+// Thrown by the get() functions when a frame is invalid. decode_frame() catches it and rejects the whole
+// frame.
 struct BadFrame {
   std::string what;
 };
@@ -34,7 +35,10 @@ struct Overloaded : Cases... {
   using Cases::operator()...;
 };
 
-// ---- small parts ----
+// ---- Shared fields and Hello ----
+//
+// Throughout this file, put() copies a value into its protobuf message, and get() validates and converts
+// back.
 
 void put(const raft::Member& member, wire::PeerMember& out) {
   out.set_id(member.id.value());
@@ -47,7 +51,7 @@ raft::Member get(const wire::PeerMember& in) {
 raft::Index index_of(std::uint64_t value) { return raft::Index(value); }
 raft::Term term_of(std::uint64_t value) { return raft::Term(value); }
 
-// Each node names its own state file.
+// The name of the state file is not sent, because each node chooses its own.
 void put(const raft::CompactionPoint& point, wire::SnapshotOffer& out) {
   out.set_index(point.index.value());
   out.set_term(point.term.value());
@@ -55,7 +59,7 @@ void put(const raft::CompactionPoint& point, wire::SnapshotOffer& out) {
   out.set_founding(raft::encode(point.founding));
 }
 
-// What an address of a peer may be: it is kept and logged as it came, from whoever dials.
+// Addresses are validated because any node that connects can supply one, and it is stored and logged as is.
 constexpr std::size_t kMaxAddressBytes = 300;
 constexpr int kMaxListedNodes = 16;
 
@@ -112,7 +116,7 @@ Hello get(wire::PeerHello& in) {
   return hello;
 }
 
-// ---- raft ----
+// ---- Raft messages ----
 
 void put(const raft::Entry& entry, wire::RaftEntry& out) {
   out.set_index(entry.index.value());
@@ -295,7 +299,7 @@ RaftMessage get(wire::RaftMessage& in) {
           .room = static_cast<Space>(std::min(in.room(), static_cast<std::uint32_t>(Space::none)))};
 }
 
-// ---- writes ----
+// ---- Forwarded writes ----
 
 void put(const chat::Message& message, wire::PeerChatMessage& out) {
   out.set_id(message.id.value());
@@ -375,7 +379,7 @@ void put(const base::Error& error, wire::PeerError& out) {
 base::Error get(wire::PeerError& in) {
   require(in.code() <= static_cast<std::uint32_t>(base::Code::unauthenticated),
           "an error of an unknown code");
-  // An outcome that this version does not know is the careful one.
+  // An outcome that this release does not recognize is treated as `unknown`, which is always safe.
   const bool is_refused = in.outcome() == static_cast<std::uint32_t>(base::Outcome::refused);
   base::Error error{.code = static_cast<base::Code>(in.code()),
                     .outcome = is_refused ? base::Outcome::refused : base::Outcome::unknown,
@@ -401,7 +405,7 @@ ForwardReply get(wire::ForwardReply& in) {
   ForwardReply reply{.forward_id = in.forward_id()};
   switch (in.answer_case()) {
     case wire::ForwardReply::kFailure:
-      // A failure that this version does not know is the careful one.
+      // A failure that this release does not recognize is treated as `lost`, which is always safe.
       reply.answer = in.failure() == static_cast<std::uint32_t>(ForwardFailure::not_proposed)
                          ? ForwardFailure::not_proposed
                          : ForwardFailure::lost;
@@ -418,7 +422,7 @@ ForwardReply get(wire::ForwardReply& in) {
   throw BadFrame{"a forward reply without an answer"};
 }
 
-// ---- calls ----
+// ---- Forwarded calls, snapshots and state reports ----
 
 void put(const ForwardCall& forward, wire::ForwardCall& out) {
   out.set_forward_id(forward.forward_id);
@@ -456,7 +460,7 @@ CallReply get(wire::CallReply& in) {
   CallReply reply{.forward_id = in.forward_id()};
   switch (in.answer_case()) {
     case wire::CallReply::kFailure:
-      // A failure that this version does not know is the careful one.
+      // A failure that this release does not recognize is treated as `lost`, which is always safe.
       reply.answer = in.failure() == static_cast<std::uint32_t>(CallFailure::not_served)
                          ? CallFailure::not_served
                          : CallFailure::lost;
@@ -514,7 +518,7 @@ StateReport get(const wire::StateReport& in) {
           .asks = in.asks()};
 }
 
-// ---- the message ----
+// ---- Blob messages and the PeerMessage envelope ----
 
 void put(const blobs::Report& report, wire::BlobReport& out) {
   out.set_is_finished(report.is_finished);
@@ -697,7 +701,7 @@ std::size_t payload_bytes(const base::Error& error) {
          10 * error.message_ids.size();
 }
 
-// The largest single messages fit into a frame with room for what is around them.
+// The largest messages must fit into a frame, including their encoding overhead.
 static_assert(base::kMaxRequestBytes + kMaxAuthorizationBytes + kMaxMethodBytes + 1024 < kMaxFrame_bytes);
 static_assert(kMaxAnswerBytes + 1024 < kMaxFrame_bytes);
 static_assert(kSnapshotPieceBytes + 4096 < kMaxFrame_bytes);

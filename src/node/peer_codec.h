@@ -1,5 +1,5 @@
-// PeerMessages as frames of bytes (parley.internal.v1.PeerFrame), many messages a frame. The transport moves
-// frames and need not look inside. Owned by: nobody. Any thread.
+// Encodes PeerMessages into frames (parley.internal.v1.PeerFrame) and decodes them. One frame holds many
+// messages. The transport treats frames as opaque bytes.
 #pragma once
 
 #include <cstddef>
@@ -13,19 +13,21 @@
 
 namespace parley::node {
 
-// A frame is closed when the next message would take it beyond this; one larger message goes alone.
+// The sender starts a new frame when the next message would exceed this size. A message that is larger than
+// this gets a frame of its own.
 inline constexpr std::size_t kFrameTarget_bytes = 1024UL * 1024;
-// A receiver refuses more. Above any single message: an append of max_append_size_bytes, a command of
-// kMaxRequestBytes.
+// Receivers reject larger frames. The limit exceeds every single message, including an append of
+// max_append_size_bytes and a command of kMaxRequestBytes.
 inline constexpr std::size_t kMaxFrame_bytes = 8UL * 1024 * 1024;
 
-// What `message` adds to a frame, roughly and never less than its payloads: for closing frames and bounding
-// queues.
+// Estimates how many bytes `message` adds to a frame, for sizing frames and limiting queues. The estimate is
+// never less than the size of the message's payloads.
 [[nodiscard]] std::size_t estimated_size_bytes(const PeerMessage& message);
 
 [[nodiscard]] std::string encode_frame(std::span<const PeerMessage> messages);
 
-// Foreign bytes: the error says what was wrong; nothing of a bad frame is used.
+// Decodes and validates untrusted bytes. If any message is invalid, the whole frame is rejected, and the
+// error describes the problem.
 [[nodiscard]] std::expected<std::vector<PeerMessage>, std::string> decode_frame(std::string_view frame);
 
 }  // namespace parley::node

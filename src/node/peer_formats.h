@@ -1,5 +1,6 @@
-// PeerFormats: which peers know the messages that came with a format of the state. Another would end the
-// connection over them. Owned by: the replica. Any thread.
+// PeerFormats records which state formats each peer supports, according to its Hello. Some peer messages were
+// introduced together with a state format, and an older peer would close the connection if it received one.
+// Thread-safe. FormatNegotiation is the core loop's counterpart for commands in the log.
 #pragma once
 
 #include <map>
@@ -13,7 +14,7 @@ namespace parley::node {
 
 class PeerFormats {
  public:
-  // Of an admitted peer.
+  // Call this only for peers that passed admission.
   void heard(const Hello& hello) {
     const std::scoped_lock lock(mutex_);
     newest_commands_.erase(hello.self.id);

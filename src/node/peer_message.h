@@ -1,5 +1,5 @@
-// PeerMessage: everything that nodes say to each other. Plain structs; peer_codec.h makes frames of bytes of
-// them. Owned by: nobody, values. Any thread.
+// Defines all messages that nodes send to each other, as plain structs. peer_codec.h converts them to and
+// from bytes.
 #pragma once
 
 #include <cstdint>
@@ -28,63 +28,70 @@ struct ListedNode {
   bool operator==(const ListedNode&) const = default;
 };
 
-// 1: JoinRequest, Removal, SnapshotRequest, SnapshotPiece, PeersStored. A message that the other end does not
-// know would end the connection.
+// The version of the peer protocol. Version 1 added JoinRequest, RemovalMessage, SnapshotRequest,
+// SnapshotPiece and PeerGossip. Check a peer's version before sending it one of these, because a node closes
+// the connection when it receives a message that it does not know.
 inline constexpr std::uint32_t kPeerProtocol = 1;
 
-// Who speaks: the first message in each direction of every connection. Sent again when it changes, which it
-// does once in a node's life: `cluster_id` goes from none (no entry 1 in the log: no state) to the cluster's.
+// Identifies the sender. A Hello is the first message in each direction of every connection. A node sends it
+// again on open connections when `cluster_id` changes, which happens at most once: the id is none until the
+// node has stored log entry 1.
 struct Hello {
   base::ClusterId cluster_id;
   raft::Member self;
-  std::string peer_address;  // where the sender can be reached; tried beside the addresses that are known
-  std::vector<ListedNode> founders;  // the sender's `--cluster` list, sorted by id; empty: it was given none
-  std::uint64_t process = 0;         // random at each start of the sender's process; 0: it does not say
-  std::uint32_t newest_command = 0;  // chat::kNewestCommand of the sender; 0: a release that did not say it
-  std::uint32_t peer_protocol = 0;   // kPeerProtocol of the sender: which messages it knows
-  std::uint32_t priority = 0;        // ReplicaOptions::priority
+  std::string peer_address;  // The sender's address. Peers try it in addition to the addresses they know.
+  std::vector<ListedNode> founders;  // The sender's `--cluster` list, sorted by id. May be empty.
+  std::uint64_t process = 0;         // Random for each process run. Zero if not reported.
+  std::uint32_t newest_command = 0;  // The sender's chat::kNewestCommand. Zero from old releases.
+  std::uint32_t peer_protocol = 0;   // The sender's kPeerProtocol.
+  std::uint32_t priority = 0;        // The sender's ReplicaOptions::priority.
   bool operator==(const Hello&) const = default;
 
   [[nodiscard]] bool has_state() const { return !cluster_id.is_none(); }
 };
 
-// Who is at the other end of a connection: a member, and which of its processes (0: it does not say).
+// Identifies the member at the other end of a connection, and its process run (zero if not reported).
 struct Speaker {
   raft::Member member;
   std::uint64_t process = 0;
   bool operator==(const Speaker&) const = default;
 };
 
-// Carries the wall clock of the sender with a HeartbeatResponse (0 otherwise): a leader stamps commands with
-// the median of its last quorum round. Heartbeats and their answers tell of room on disks, too (SpaceKeeper).
+// A Raft message with extra information attached. A heartbeat response carries the follower's wall clock and
+// free-space level. A heartbeat request carries the leader's median of the wall clocks (see ClusterClock) and
+// the free-space level of the majority (see DiskQuota).
 struct RaftMessage {
   raft::Message message;
-  std::int64_t wall_unix_ms = 0;
-  std::vector<raft::StoredPlace> stored{};  // what the sender knows of members (rule 14)
-  bool is_unfit = false;                    // with a HeartbeatResponse: the sender could not lead now
+  std::int64_t wall_unix_ms = 0;  // Zero except in heartbeats and their responses.
+  // How far the members' logs were on disk, as known to the sender (rule 14).
+  std::vector<raft::StoredPlace> stored{};
+  bool is_unfit = false;  // In a heartbeat response: the sender is not eligible to lead.
   Space room = Space::plenty;
   bool operator==(const RaftMessage&) const = default;
 };
 
-// Entry 1, from whoever holds it, to a node that it names and that has no state (rule 1).
+// Carries log entry 1. A node that has the entry sends it to the nodes that are named in it and do not have
+// it yet (rule 1).
 struct FoundingOffer {
   raft::Founding founding;
   bool operator==(const FoundingOffer&) const = default;
 };
 
-// A write that a node takes to the leader. The same bytes are sent again after a change of leader (rule 6).
+// A write that a follower forwards to the leader. After a change of leader, the follower sends the same
+// command bytes again (rule 6).
 struct ForwardWrite {
-  std::uint64_t forward_id =
-      0;  // of the sender's present life; never used twice, not even for the same write
-  std::uint32_t deadline_ms = 0;  // from receipt
+  // Matches the reply to the request, and is unique within the sender's process run. Resending after a
+  // timeout keeps the id. Every other retry of the write gets a new id.
+  std::uint64_t forward_id = 0;
+  std::uint32_t deadline_ms = 0;  // Counted from the time of receipt.
   base::Payload command;
   bool operator==(const ForwardWrite&) const = default;
 };
 
-// Why the receiver of a ForwardWrite has no result. Both say: ask the present leader.
+// Explains why a ForwardWrite has no result. In both cases the follower retries at the current leader.
 enum class ForwardFailure : std::uint8_t {
-  not_proposed = 1,  // not the leader, or handing over: nothing happened
-  lost = 2,          // was in the log of a leader that lost its term: it may still be committed
+  not_proposed = 1,  // The receiver is not the leader or is handing over. The write had no effect.
+  lost = 2,          // The receiver proposed the write but has no result. It may still take effect.
 };
 struct ForwardReply {
   std::uint64_t forward_id = 0;
@@ -92,19 +99,19 @@ struct ForwardReply {
   bool operator==(const ForwardReply&) const = default;
 };
 
-// A call of the API that a node whose state cannot be used takes to the leader (rule 16). The receiver
-// answers it itself or not at all: it goes no further.
+// An API call that a node with an unusable state forwards to the leader (rule 16). The receiver never
+// forwards it again.
 struct ForwardCall {
-  std::uint64_t forward_id = 0;   // as that of ForwardWrite, counted apart
-  std::uint32_t deadline_ms = 0;  // from receipt
+  std::uint64_t forward_id = 0;   // Works like ForwardWrite::forward_id, but has its own counter.
+  std::uint32_t deadline_ms = 0;  // Counted from the time of receipt.
   ApiCall call;
   bool operator==(const ForwardCall&) const = default;
 };
 
-// Why the receiver of a ForwardCall has no answer. Both say: ask the present leader.
+// Explains why a ForwardCall has no response. In both cases the sender should try the current leader.
 enum class CallFailure : std::uint8_t {
-  not_served = 1,  // not the leader, or its state cannot be used either: nothing happened
-  lost = 2,        // the same, but a write of the call may have reached a log before
+  not_served = 1,  // The receiver is not the leader, or its state is unusable too. The call had no effect.
+  lost = 2,        // The receiver could not finish the call, and the call's write may have reached a log.
 };
 struct CallReply {
   std::uint64_t forward_id = 0;
@@ -112,39 +119,47 @@ struct CallReply {
   bool operator==(const CallReply&) const = default;
 };
 
-// A node that needs another's state asks for a piece of it (rule 8). While there is none to be had it is not
-// answered, and asks again.
+// Requests one piece of a snapshot (rule 8). The other node does not reply until it has a snapshot ready, so
+// the requester repeats the request.
 struct SnapshotRequest {
-  std::uint64_t snapshot_id = 0;   // of the one whose pieces it has; 0: of none
-  raft::Index least;               // what the state must have applied
-  std::uint64_t offset_bytes = 0;  // its end: all of it came, and is of no use; another is wanted
+  std::uint64_t snapshot_id = 0;  // The snapshot that is being received, or zero if there is none yet.
+  raft::Index least;              // The snapshot must include all entries up to this index.
+  // The start of the requested piece. An offset at the end of the snapshot means that the complete snapshot
+  // turned out to be unusable, and requests a new one.
+  std::uint64_t offset_bytes = 0;
   bool operator==(const SnapshotRequest&) const = default;
 };
-inline constexpr std::size_t kSnapshotPieceBytes = 128UL * 1024;  // small beside what a heartbeat may wait
+// A piece is small enough not to delay a heartbeat that is queued behind it for long.
+inline constexpr std::size_t kSnapshotPieceBytes = 128UL * 1024;
 struct SnapshotPiece {
   std::uint64_t snapshot_id = 0;
-  raft::CompactionPoint point;   // what it is the state of; without the name of a file
-  std::uint64_t size_bytes = 0;  // of the whole
+  raft::CompactionPoint point;   // The log position of the snapshot. The file name is not transmitted.
+  std::uint64_t size_bytes = 0;  // The size of the whole snapshot.
   std::uint64_t offset_bytes = 0;
-  std::uint32_t checksum = 0;  // CRC-32C of the data
+  std::uint32_t checksum = 0;  // The CRC-32C of `data`.
   base::Payload data;
   bool operator==(const SnapshotPiece&) const = default;
 };
 
-// A node without state has said this to one that does not lead, which tells who does. Only to who knows it
-// (Hello::peer_protocol).
+// A follower sends this to the leader to pass on the Hello of a node that has no data and wants to join. It
+// is sent only to peers whose Hello::peer_protocol supports it.
 struct JoinRequest {
   Hello of;
   bool operator==(const JoinRequest&) const = default;
 };
 
-// A node that has the cluster's state, and is no member any more, learns that it was removed while it was
-// away. The leader asks what it has; it names its last committed entry; only a leader that has this entry,
-// too, and so all that came after it, can be sure. One that was restored from an old copy cannot.
-// Who was never a member, as far as is committed, was about to join when a leader was lost: it is taken in
-// anew.
-// A member whose log has lost what it had acknowledged says so again and again; once it votes no more, and a
-// majority has all without it, it is told to begin anew (rule 14).
+// Tells a node that it is no longer a member. The message is used in three exchanges:
+//
+// 1. A node was removed while it was offline. The leader sends `commit_query`, and the node answers with its
+// last committed entry in a `commit_report`. The leader replies `removed` only if its own log has that entry,
+// because a leader that was restored from an old copy may just not know the member.
+//
+// 2. A node was about to join when the leader failed, so no committed configuration includes it. The node
+// answers the query with `never_a_member`, and the leader adds it again.
+//
+// 3. A member's log has lost entries that the member had acknowledged. The member sends `log_rolled_back`
+// repeatedly. Once it is no longer a voter and a majority has all entries without it, the leader replies
+// `wipe_and_rejoin` (rule 14).
 struct Removal {
   enum class Word : std::uint8_t {
     what_have_you = 1,
@@ -155,27 +170,29 @@ struct Removal {
     begin_anew
   };
   Word word = Word::what_have_you;
-  raft::Index last;  // committed
-  raft::Term term;   // of that entry
+  raft::Index last;  // The last committed entry of the node in question.
+  raft::Term term;   // The term of that entry.
   bool operator==(const Removal&) const = default;
 };
 
-// What the sender knows about other members. A node sends `places` (rule 14) on each new link. Nodes that do
-// not lead also send each other `addresses` periodically, which doubles as their sign of life.
+// Shares what the sender knows about other members. A node sends `durable_positions` (rule 14) on each new
+// link. Followers also send each other `addresses` periodically, which shows that they are alive.
 struct PeersStored {
   std::vector<raft::StoredPlace> places;
-  std::vector<ListedNode> addresses{};  // of the members that the sender is connected to
+  std::vector<ListedNode> addresses{};  // The members that the sender is connected to.
   bool operator==(const PeersStored&) const = default;
 };
 
-// What the sender has as of an entry at which all compare (rule 13). Only to who knows chat::CompareStates.
+// Reports the sender's state hash at a chat::CompareStates entry (rule 13). It is sent only to peers that
+// support that command.
 struct StateReport {
   chat::CountedState state;
-  bool asks = false;  // for the receiver's, if it has one of the same entry
+  bool asks = false;  // Asks the receiver for its own report for the same entry, if it has one.
   bool operator==(const StateReport&) const = default;
 };
 
-// Who has a watch at the sender, by id. Only to who knows rooms.
+// Lists the accounts that have an open watch at the sender, sorted by id. It is sent only to peers whose
+// release supports rooms.
 struct Presence {
   std::vector<chat::AccountId> accounts;
   bool operator==(const Presence&) const = default;

@@ -1,6 +1,7 @@
-// What waits inside a node: writes for their entry to be applied, reads for their barrier. Each holds a place
-// in a bounded number of them (P6) until it is answered. Owned by: whichever stage has it; it is moved, never
-// shared.
+// Defines the requests that are in progress inside a node: writes, reads, forwarded calls and admin
+// operations. It also defines the permits that limit their number (P6). A client's request holds its permit
+// until the request is destroyed. A request is moved from one stage of processing to the next, and is never
+// shared between threads.
 #pragma once
 
 #include <atomic>
@@ -21,14 +22,15 @@
 
 namespace parley::node {
 
-// Counts what is under way; full: overload is answered at once. Any thread.
+// A non-blocking counting semaphore that limits the work in progress. Thread-safe.
 class Places {
  public:
   explicit Places(std::size_t capacity) : capacity_(capacity) {}
   Places(const Places&) = delete;
   Places& operator=(const Places&) = delete;
 
-  // All of them if there is room for one: a frame of messages is taken whole.
+  // Acquires all `count` permits if at least one is free, so the total can exceed the capacity. This lets a
+  // frame of peer messages be accepted as a whole.
   [[nodiscard]] bool try_take(std::size_t count = 1) {
     if (taken_.fetch_add(count, std::memory_order_relaxed) < capacity_) {
       return true;
@@ -45,11 +47,11 @@ class Places {
   std::atomic<std::size_t> taken_{0};
 };
 
-// One place or several, given back when destroyed.
+// Holds one or more permits, and releases them when it is destroyed.
 class Place {
  public:
   Place() = default;
-  // Nothing: all are taken.
+  // Returns nullopt if no permit is free.
   [[nodiscard]] static std::optional<Place> take(const std::shared_ptr<Places>& places,
                                                  std::size_t count = 1) {
     if (!places->try_take(count)) {
@@ -75,16 +77,16 @@ class Place {
   std::size_t count_ = 0;
 };
 
-// What became of a write's attempts (rule 6). One that has begun may have reached a leader's log, unless it
-// is known that it did not; and what happens to a later one never tells of an earlier one.
+// Tracks whether any attempt of a write may have reached a leader's log (rule 6). An attempt is unresolved
+// from its start until its outcome is known. The outcome of a later attempt never resolves an earlier one.
 class WriteAttempts {
  public:
-  // It is on its way into a log: the only way there.
+  // Starts a new attempt. It must be called whenever the write is proposed or forwarded.
   void begin() {
     is_earlier_open_ = may_have_happened();
     is_latest_open_ = true;
   }
-  // The latest has its answer, or never reached a log.
+  // Records that the latest attempt has a result, or is known not to have reached a log.
   void settle_latest() { is_latest_open_ = false; }
   [[nodiscard]] bool may_have_happened() const { return is_earlier_open_ || is_latest_open_; }
 
@@ -93,7 +95,7 @@ class WriteAttempts {
   bool is_latest_open_ = false;
 };
 
-// A write that a client of this node waits for.
+// A write from a client of this node.
 struct PendingWrite {
   base::Payload command;
   Deadline deadline;
@@ -103,10 +105,10 @@ struct PendingWrite {
 };
 using PendingWritePtr = std::unique_ptr<PendingWrite>;
 
-// What apply has decided of them.
+// Applied writes, each with its result.
 using WriteResults = std::vector<std::pair<PendingWritePtr, chat::CommandResult>>;
 
-// A write that another node has forwarded to this one.
+// Identifies a write that another node has forwarded to this node.
 struct RemoteWriter {
   raft::Member origin;
   std::uint64_t forward_id = 0;
@@ -119,10 +121,10 @@ struct RemoteWriterHash {
   }
 };
 
-// Who waits for an entry, if anybody.
+// The recipient of an entry's result: none, a local client, or the node that forwarded the write.
 using Writer = std::variant<std::monostate, PendingWritePtr, RemoteWriter>;
 
-// A committed entry on its way to the state machine, and who waits for its result.
+// A committed entry that is waiting to be applied, with the recipient of its result.
 struct ApplyItem {
   raft::Entry entry;
   Writer writer;
@@ -133,31 +135,30 @@ struct PendingRead {
   Deadline deadline;
   ReadCallback done;
   Place place;
-  base::Position needs;  // what its snapshot must have applied at least
+  base::Position needs;  // The read's snapshot must include this position.
 };
 
-// A call of a client of this node that the leader has to answer.
+// A call from a client of this node that is being forwarded to the leader.
 struct PendingCall {
   CallToLeader what;
   ApiCallback done;
   Place place;
   Place bytes;
-  SteadyTime retry_at;  // not sent before
+  SteadyTime retry_at;  // The call is not sent again before this time.
 };
 using PendingCallPtr = std::unique_ptr<PendingCall>;
 
-// An order of an operator.
 struct PendingOrder {
   ClusterOrder order;
   Deadline deadline;
   OrderCallback done;
 };
 
-// Reads whose barrier has been answered: good for any state that has applied `position`. Without reads: a
-// probe that only tells how fresh the state is.
+// Reads whose read barrier has succeeded. They may run once the state has applied `position`. If `reads` is
+// empty, the barrier was a probe that only measures how fresh the state is.
 struct ReadyReads {
   base::Position position;
-  BootTime asked_at;  // when this node sent the question that a leader, confirmed by its quorum, answered
+  BootTime asked_at;  // When this node requested the barrier.
   std::vector<PendingRead> reads;
 };
 

@@ -1,5 +1,6 @@
-// PresenceBoard: who has a watch at which node. Nodes tell each other again and again, and what is not
-// repeated fades: nothing of it is in the log. Owned by: the replica. Any thread.
+// PresenceBoard tracks which accounts are online, that is, have an open watch at some node. Each node
+// periodically sends its list of accounts to its peers, and a list expires unless it is sent again. Presence
+// is never written to the log. Thread-safe.
 #pragma once
 
 #include <algorithm>
@@ -15,6 +16,7 @@ namespace parley::node {
 
 class PresenceBoard {
  public:
+  // Replaces the list for `node`. The accounts must be sorted by id.
   void note(base::NodeId node, Presence presence, SteadyTime now) {
     const std::scoped_lock lock(mutex_);
     std::erase_if(told_, [now](const auto& one) { return one.second.until < now; });
@@ -28,13 +30,13 @@ class PresenceBoard {
   }
 
  private:
-  static constexpr std::chrono::seconds kGoodFor{5};  // one may be lost
+  static constexpr std::chrono::seconds kGoodFor{5};  // Long enough to tolerate one lost report.
   struct Told {
     std::vector<chat::AccountId> accounts;
     SteadyTime until;
   };
 
-  mutable std::mutex mutex_;  // guards what follows
+  mutable std::mutex mutex_;  // Guards the member below.
   std::map<base::NodeId, Told> told_;
 };
 

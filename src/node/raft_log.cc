@@ -110,7 +110,7 @@ bool RaftLog::install(const raft::CompactionPoint& point) {
   if (!core_.install(point)) {
     return false;
   }
-  install_batch_ = UINT64_MAX;  // the next one that leaves
+  install_batch_ = UINT64_MAX;  // take_output() sets the real number when the batch is submitted.
   return true;
 }
 
@@ -145,14 +145,14 @@ void RaftLog::offer_fetches() {
 }
 
 LogOutput RaftLog::take_output(SteadyTime now) {
-  // Its answer comes first.
+  // If another node has just asked for a pre-vote, send the response before starting a campaign of our own.
   if (!std::exchange(is_asked_for_pre_vote_, false) && ranked_campaign_.take_turn(core_, to_us(now))) {
     core_.campaign();
   }
   raft::Output output = core_.take_output();
-  // 1. These may leave before anything is stored: what must wait for the disk is still inside the core, and
-  //    comes out after persisted(). Example: a leader's append of entry 5 leaves now, while its own disk
-  //    writes entry 5; a follower's "stored up to 5" comes out of a later call.
+  // 1. Send the messages. They need not wait for the disk, because the core holds back every message that
+  // does until on_persisted(). For example, a leader sends entry 5 while its own disk is still writing that
+  // entry, but a follower's acknowledgement of entry 5 comes out of a later call.
   for (raft::Message& message : output.messages) {
     if (const auto* answer = std::get_if<raft::PreVoteResponse>(&message.body);
         answer != nullptr && answer->granted) {
@@ -160,7 +160,8 @@ LogOutput RaftLog::take_output(SteadyTime now) {
     }
     world_.send(std::move(message));
   }
-  // 2. Stored in the order of their numbers, one sync for all that wait; then persisted(number) comes back.
+  // 2. Submit the batch. The disk thread writes batches in order, with one sync for all that are waiting, and
+  // on_persisted() then reports the batch number.
   if (output.store) {
     fitness_.batch_leaves(output.store->number);
     if (output.store->installed) {
@@ -174,7 +175,7 @@ LogOutput RaftLog::take_output(SteadyTime now) {
   }
   offer_fetches();
   snapshot_wanted_ = std::move(output.snapshot);
-  // 3. Committed by a majority *and* stored here: may be applied.
+  // 3. Return the entries that may be applied: those that are committed *and* stored on this node.
   LogOutput result{
       .committed = std::move(output.committed), .barriers = {}, .status_changed = output.leadership_changed};
   result.barriers.reserve(output.reads.size());

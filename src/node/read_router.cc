@@ -69,12 +69,12 @@ void ReadRouter::on_status(const LogStatus& status, SteadyTime now) {
   if (has_leader_ && !status.leader) {
     leaderless_since_ = now;
   }
-  // The first probe of a new leader leaves with the next tick.
+  // Make the next tick send a probe to the new leader.
   if (!has_leader_ && status.leader) {
     last_asked_ = now - limits_.probe;
   }
   has_leader_ = status.leader.has_value();
-  // What was asked of another leader may never be answered.
+  // Barriers that were requested from the previous leader may never get a result.
   for (auto& [id, asked] : asked_) {
     append(failed_, asked.reads);
   }

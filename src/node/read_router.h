@@ -1,7 +1,9 @@
-// ReadRouter: a barrier for every linearizable read (Raft thesis 6.4). Reads that arrive together share one;
-// one that failed or was lost is asked for again, until the deadline. While nobody reads, a probe now and
-// then tells how fresh this node's state is (the age of stale reads). Passive. Owned by: the core loop. Core
-// thread alone.
+// ReadRouter obtains a read barrier for every linearizable read (ReadIndex, Raft thesis 6.4). Reads that
+// arrive in the same loop iteration share one barrier. A barrier that fails or times out is requested again
+// until the read's deadline. When there are no reads, the router periodically requests a barrier as a probe,
+// which keeps the reported age of stale reads up to date.
+//
+// Passive. Used only on the core thread.
 #pragma once
 
 #include <cstdint>
@@ -14,9 +16,9 @@
 namespace parley::node {
 
 struct ReadLimits {
-  std::chrono::milliseconds no_leader_answer{2000};
-  std::chrono::milliseconds resend{400};  // an answer that took longer counts as lost
-  std::chrono::milliseconds probe{500};   // the longest time between two barriers
+  std::chrono::milliseconds no_leader_answer{2000};  // After this long without a leader, reads fail at once.
+  std::chrono::milliseconds resend{400};             // A barrier with no result by then counts as lost.
+  std::chrono::milliseconds probe{500};              // The longest time between two barriers.
 };
 
 class ReadRouter {
@@ -24,11 +26,14 @@ class ReadRouter {
   ReadRouter(OrderedLog& log, ReadLimits limits, SteadyTime now);
 
   void submit(PendingRead read);
-  // Asks for one barrier for all that were submitted since. Once per turn of the loop, before take_output.
+  // Requests one barrier for all queued reads. Call this in every loop iteration, before taking the log's
+  // output.
   void ask(SteadyTime now, BootTime boot_now);
+  // Returns the reads whose barriers succeeded, and keeps the reads of failed barriers for a retry.
   [[nodiscard]] std::vector<ReadyReads> on_answers(const std::vector<BarrierAnswer>& answers);
   void on_status(const LogStatus& status, SteadyTime now);
   void tick(SteadyTime now, BootTime boot_now);
+  // Fails all reads that are still in the router.
   void stop();
 
  private:
@@ -44,14 +49,15 @@ class ReadRouter {
   OrderedLog& log_;
   const ReadLimits limits_;
   std::uint64_t next_barrier_id_ = 1;
-  std::map<std::uint64_t, Asked> asked_;  // oldest first
-  std::vector<PendingRead> fresh_;        // to be asked for in this turn
-  std::vector<PendingRead> failed_;       // to be asked for again at the next tick or change of leader
+  std::map<std::uint64_t, Asked> asked_;  // By barrier id, so oldest first.
+  std::vector<PendingRead> fresh_;        // Reads for the next flush().
+  std::vector<PendingRead> failed_;       // Queued again at the next tick or change of leader.
   bool has_leader_ = false;
   SteadyTime leaderless_since_;
   SteadyTime last_asked_;
 };
 
+// Completes a read with an error.
 void fail(PendingRead& read, base::Code code, std::string reason, std::string message);
 void fail(PendingRead& read, base::NodeTrouble trouble, std::string message);
 

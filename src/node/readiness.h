@@ -1,5 +1,5 @@
-// Readiness says whether a node can serve people now, and whether an operator may go on to stop the next
-// node. /readyz and gRPC's health service report it.
+// Decides whether a node is ready. A ready node can serve clients, and an operator who restarts nodes one by
+// one may go on to the next. /readyz and the gRPC health service report the result.
 #pragma once
 
 #include <string>
@@ -9,10 +9,10 @@
 
 namespace parley::node {
 
-// Whether this node is a voter and knows that its promotion, if it had one, is committed.
+// Returns true if this node is a voter and knows that its promotion, if it had one, is committed.
 [[nodiscard]] bool is_confirmed_voter(const NodeStatus& status);
 
-// Returns the reasons, as text for people. The list is empty if the node is ready.
+// Returns human-readable reasons why the node is not ready. The list is empty if the node is ready.
 [[nodiscard]] std::vector<std::string> why_not_ready(const NodeStatus& status);
 
 }  // namespace parley::node

@@ -31,9 +31,10 @@
 namespace parley::node {
 namespace {
 
-constexpr std::size_t kCoreQueue = 65'536;  // above all places of writes, reads and peers' messages together
-constexpr std::size_t kApplyQueue =
-    65'536;  // bounded before by the core's max_unapplied_bytes and by the places of reads
+// The inbox is larger than the permits for writes, reads, calls and peer messages together.
+constexpr std::size_t kCoreQueue = 65'536;
+// Raft's max_unapplied_bytes and the read permits limit this queue before it reaches its capacity.
+constexpr std::size_t kApplyQueue = 65'536;
 static_assert(kCoreQueue > ReplicaLimits().max_writes + ReplicaLimits().max_reads +
                                ReplicaLimits().max_peer_messages + ReplicaLimits().max_calls);
 static_assert(kApplyQueue > ReplicaLimits().max_reads);
@@ -54,7 +55,8 @@ std::uint64_t random_seed() {
   return seed;
 }
 
-// Wires the parts of a node together: who hears what from whom, what begins and what ends first.
+// Wires the components of a node together. It implements each component's output interface by passing calls
+// on to another component, and defines the order in which the components start and stop.
 class RunningReplica final : public Replica,
                              private PeerHandler,
                              private CorePorts,
@@ -69,7 +71,7 @@ class RunningReplica final : public Replica,
   void stop() override { end(Farewell::orderly); }
   void kill() override { end(Farewell::killed); }
 
-  // ChatNode
+  // Implementation of ChatNode.
   void write(chat::Command command, Deadline deadline, WriteCallback done) override {
     intake_.write(command, deadline, std::move(done));
   }
@@ -104,14 +106,15 @@ class RunningReplica final : public Replica,
   }
 
  private:
-  // PeerHandler
+  // Implementation of PeerHandler.
   [[nodiscard]] std::expected<void, std::string> on_hello(const Hello& hello) override;
   void on_messages(const Speaker& from, std::vector<PeerMessage> messages) override {
     if (!admission_.may_speak(from)) {
       return;
     }
     for (PeerMessage& message : messages) {
-      if (auto* const presence = std::get_if<Presence>(&message)) {  // to the core these mean nothing
+      // Presence and blob messages are handled here. The core loop receives them too, but ignores them.
+      if (auto* const presence = std::get_if<Presence>(&message)) {
         presence_.note(from.member.id, std::move(*presence), steady_now());
       } else if (auto* const blob = std::get_if<blobs::Message>(&message)) {
         blobs_.on_message(from.member.id, std::move(*blob));
@@ -131,7 +134,7 @@ class RunningReplica final : public Replica,
   }
   void on_refused(base::NodeId peer, const std::string& reason) override { post(Refused{peer, reason}); }
 
-  // CorePorts
+  // Implementation of CorePorts.
   [[nodiscard]] bool send(base::NodeId to, PeerMessage message) override {
     return transport_.send(to, std::move(message));
   }
@@ -170,7 +173,7 @@ class RunningReplica final : public Replica,
   [[nodiscard]] BootTime boot_time() override { return freshness_.now(); }
   [[nodiscard]] FoundingSecrets make_secrets() override;
 
-  // ApplyOutlet
+  // Implementation of ApplyOutlet.
   void answer(WriteResults results) override { post(std::move(results)); }
   void reply(const RemoteWriter& writer, chat::CommandResult result) override;
   void give_back(std::vector<PendingWritePtr> writes, std::vector<RemoteWriter> remote) override {
@@ -194,7 +197,7 @@ class RunningReplica final : public Replica,
   [[nodiscard]] std::expected<std::vector<raft::Entry>, std::string> read_log(base::Position first) override;
   [[nodiscard]] base::ClusterId cluster_id() const override { return board_.cluster_id(); }
 
-  // WatchHub::World
+  // Implementation of WatchHub::World.
   void read_applied(ReadCallback done) override { intake_.read_applied(std::move(done)); }
   [[nodiscard]] AsOf as_of() const override;
   [[nodiscard]] bool is_writable() const override { return board_.is_writable(); }
@@ -217,7 +220,7 @@ class RunningReplica final : public Replica,
   OpenedFolder folder_;
   Transport& transport_;
   const raft::Member self_;
-  // Tells peers this process from the one before it, which had the same incarnation. Never 0.
+  // Lets peers distinguish this process run from earlier runs of the same incarnation. It is never zero.
   const std::uint64_t process_ = random_seed() | 1U;
 
   std::jthread noting_;
@@ -293,7 +296,7 @@ RunningReplica::RunningReplica(ReplicaOptions options, wal::FileSystem& files, O
                       Searcher::Ports{[this] { return board_.cluster_id(); },
                                       [this] { return !room_.why_not(kSpaceForSearchBytes); }});
   }
-  // What the loop said while it was made, it said before the transport could hear it.
+  // The transport starts only now, so the first Hello must itself include the cluster id found in the log.
   transport_.start(hello(folder_.cluster_id()), *this);
   apply_thread_.begin();
   options_.core_thread->begin([this] {
@@ -303,7 +306,8 @@ RunningReplica::RunningReplica(ReplicaOptions options, wal::FileSystem& files, O
   blobs_.begin();
 }
 
-// Who brings work ends before who does it: everybody who waits is answered.
+// Stops the components that submit work before the components that do the work, so that every pending request
+// is completed.
 void RunningReplica::end(Farewell farewell) {
   if (!intake_.close()) {
     return;
@@ -331,7 +335,7 @@ void RunningReplica::end(Farewell farewell) {
   room_.stop();
   call_server_.stop();
   apply_thread_.end(farewell);
-  // The hub asks readers: it ends first, then they answer what is left.
+  // The watch hub submits reads, so it stops first. The readers then finish the remaining reads.
   hub_.stop();
   readers_.stop();
 }
@@ -358,7 +362,7 @@ Hello RunningReplica::hello(const base::ClusterId& cluster_id) const {
 void RunningReplica::fatal(const std::string& what) {
   spdlog::critical("node {}: {}; it stops here", self_.id.value(), what);
   if (!options_.on_fatal) {
-    // At once: what has been promised is on the disk, and nothing more must be.
+    // Exit without any clean-up. Everything acknowledged is on disk, and nothing more may be acknowledged.
     std::_Exit(EXIT_FAILURE);
   }
   options_.on_fatal(what);
@@ -384,7 +388,7 @@ CoreLoopOptions RunningReplica::loop_options() const {
           .retention = options_.limits.log,
           .state_file = folder_.state_file,
           .stored_places = folder_.recovered.peers_stored,
-          .first_forward_id = random_seed() >> 1U};  // and room to count on from there
+          .first_forward_id = random_seed() >> 1U};  // The shift keeps the counter far from overflow.
 }
 
 raft::Core RunningReplica::make_core() {
@@ -397,8 +401,8 @@ raft::Core RunningReplica::make_core() {
 }
 
 void RunningReplica::post(CoreEvent event) {
-  // The disk and the fetcher wait for room; the core never waits for them. A closed queue: the node is
-  // ending.
+  // Blocking here cannot deadlock, because the core thread never waits for the threads that post events. The
+  // push fails only if the inbox is closed because the node is shutting down.
   if (!inbox_.push_waiting(std::move(event))) {
     turn_away(event);
   }
@@ -408,7 +412,7 @@ void RunningReplica::on_snapshot(SnapshotFiles::Outcome outcome) {
   std::visit(
       [this]<class What>(What& what) {
         if constexpr (std::is_same_v<What, SnapshotFiles::ToSend>) {
-          // Asked for again, if it is lost.
+          // If the piece is lost, the snapshot receiver requests it again.
           if (transport_.send(what.to.id, std::move(what.piece))) {
             transport_.flush();
           }
@@ -424,7 +428,7 @@ void RunningReplica::on_snapshot(SnapshotFiles::Outcome outcome) {
 NodeStatus RunningReplica::status() const {
   NodeStatus status = board_.status();
   status.applied_index = progress_.applied.load(std::memory_order_acquire);
-  // The board is one turn of the core old; what is applied was committed.
+  // The published status may lag behind the applier, and every applied entry is committed.
   status.commit_index = std::max(status.commit_index, status.applied_index);
   status.log_writes = disk_.writes();
   status.log_write_us = disk_.write_us();
@@ -443,15 +447,17 @@ std::expected<void, std::string> RunningReplica::on_hello(const Hello& hello) {
   if (admitted) {
     formats_.heard(hello);
   }
-  // Its addresses, and whether it has state, are worth knowing in either case.
+  // Pass on a rejected Hello too, because the core loop needs to know the peer's address and whether it has
+  // data.
   if (hello.self.id != self_.id) {
     post(HelloHeard{hello, admitted.has_value()});
   }
   return admitted;
 }
 
-// A large answer is refused by a link on which others wait already. Without a link it is lost: the origin
-// asks again, or says that it does not know.
+// Sends the reply to a forwarded call. A link that already has bulk traffic queued rejects a large response,
+// which is then replaced with an overload error. If there is no link, the reply is lost, and the origin
+// retries or reports an unknown outcome.
 void RunningReplica::answer_call(const raft::Member& origin, CallReply reply) {
   const std::uint64_t forward_id = reply.forward_id;
   const auto* response = std::get_if<base::Payload>(&reply.answer);
@@ -480,7 +486,9 @@ bool RunningReplica::apply(ApplyBatch& batch) {
   return false;
 }
 
-// It takes a sync, for which the core and the connections do not wait. One after the other; end() waits.
+// Updates a marker file in the data folder. This needs a sync, so it runs on a separate thread to avoid
+// blocking the core loop and the connections. Each thread first joins the previous one, and shut_down() joins
+// the last.
 void RunningReplica::note_in_folder(decltype(&note_joined) note) {
   noting_ = std::jthread([this, note, earlier = std::move(noting_)]() mutable {
     earlier = {};
@@ -492,17 +500,18 @@ void RunningReplica::note_in_folder(decltype(&note_joined) note) {
 
 void RunningReplica::founded(const raft::Founding& founding) {
   readers_.expect_cluster(founding.cluster_id);
-  board_.founded(founding);  // reads are taken from here on
+  board_.founded(founding);  // The node accepts reads from now on.
   if (folder_.only_joins) {
     note_in_folder(note_joined);
   }
-  // What the log had at the start, the first Hello tells.
+  // If the log had entry 1 at startup, the first Hello already included the cluster id.
   if (!folder_.founding) {
     transport_.set_hello(hello(founding.cluster_id));
   }
 }
 
-// The next start finds out by this, and not by asking those who have forgotten it.
+// The marker tells the next process run about the removal, without relying on peers that no longer know this
+// node.
 void RunningReplica::removed() { note_in_folder(note_removal); }
 
 void RunningReplica::begin_anew() { note_in_folder(note_new_beginning); }
@@ -528,13 +537,14 @@ FoundingSecrets RunningReplica::make_secrets() {
 // ---- ApplyOutlet, WatchHub::World ----
 
 void RunningReplica::reply(const RemoteWriter& writer, chat::CommandResult result) {
-  // Lost if there is no link: the origin asks again.
+  // If the reply is lost, the origin resends the write.
   [[maybe_unused]] const bool sent = transport_.send(
       writer.origin.id, ForwardReply{.forward_id = writer.forward_id, .answer = std::move(result)});
 }
 
 std::expected<std::vector<raft::Entry>, std::string> RunningReplica::read_log(base::Position first) {
-  // Some thousands of entries, run in a fraction of a second: the end of the node waits for no longer.
+  // This is a few thousand entries, which take a fraction of a second to apply. A shutdown waits for at most
+  // one such read.
   constexpr std::size_t kRead_bytes = 256UL * 1024;
   auto entries = folder_.log.read(first, kRead_bytes);
   if (!entries) {
@@ -543,7 +553,8 @@ std::expected<std::vector<raft::Entry>, std::string> RunningReplica::read_log(ba
   return std::move(*entries);
 }
 
-// What was applied here was stored here (rule 3).
+// A node applies only entries that it has stored (rule 3), so an applied position needs no look-up in the
+// log.
 bool RunningReplica::is_in_log(base::Position position) const {
   const base::Position applied(progress_.applied.load(std::memory_order_acquire));
   if (position <= std::max(applied, folder_.applied())) {

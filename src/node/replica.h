@@ -1,5 +1,7 @@
-// Replica: one node: the log on disk, raft, the state machine, and the threads that join them
-// (docs/architecture.md). Owned by: the program. open, stop: one thread; the rest is ChatNode's.
+// Replica is the implementation of ChatNode. It combines the log on disk, Raft, the state machine and the
+// threads that run them (see docs/architecture.md). This file also defines its options and limits.
+//
+// Call open(), stop() and kill() from a single thread. The methods of ChatNode are thread-safe.
 #pragma once
 
 #include <cstdint>
@@ -24,22 +26,24 @@
 namespace parley::node {
 
 struct ReplicaLimits {
-  std::size_t max_writes = 16'384;         // of clients of this node, under way; beyond: RESOURCE_EXHAUSTED
-  std::size_t max_reads = 16'384;          // the same
-  std::size_t max_peer_messages = 16'384;  // that wait for the core thread; beyond: dropped
-  // Calls that go to the leader because this node's state cannot be used; and, at the leader, those of all
-  // other nodes.
+  std::size_t max_writes = 16'384;         // Local writes in flight. More fail with RESOURCE_EXHAUSTED.
+  std::size_t max_reads = 16'384;          // Local reads in flight. More fail with RESOURCE_EXHAUSTED.
+  std::size_t max_peer_messages = 16'384;  // Messages queued for the core thread. More are dropped.
+  // These two limits apply to the calls that this node forwards because its state is unusable. On the leader,
+  // they apply separately to the calls that all other nodes together have forwarded.
   std::size_t max_calls = 1024;
   std::size_t max_call_bytes = 32UL * 1024 * 1024;
   std::size_t reader_threads = 2;
   std::chrono::milliseconds no_leader_answer{base::kNoLeaderAnswer_ms};
   raft::StewardshipLimits stewardship;
   LogRetention log;
-  std::uint64_t checkpoint_wal_size_bytes = 32UL * 1024 * 1024;  // of the state; what is not in a checkpoint
-                                                                 // stays in the log
+  // The size of SQLite's WAL that triggers a checkpoint. Log entries cannot be compacted until a checkpoint
+  // includes them.
+  std::uint64_t checkpoint_wal_size_bytes = 32UL * 1024 * 1024;
   ApplyLimits apply;
   WatchLimits watch;
-  raft::FlowConfig flow{.max_cached_bytes = 8UL * 1024 * 1024};  // who lags more is served from the disk
+  // A follower that lags by more than the cached bytes gets its entries from the disk.
+  raft::FlowConfig flow{.max_cached_bytes = 8UL * 1024 * 1024};
 };
 
 // Keeps a machine that has belonged to a cluster from bootstrapping another one (docs/protocol.md, rule 1).
@@ -55,53 +59,57 @@ struct BootstrapGuard {
 
 struct ReplicaOptions {
   base::NodeId id;
-  std::string data_folder;           // made with mode 0700 if missing
-  std::vector<ListedNode> founders;  // the `--cluster` list; empty: founds nothing, waits to be taken in
-  // HOST:PORT of nodes of a running cluster, whoever they are, that are asked to take this one in. Nothing to
-  // a node that has state.
+  std::string data_folder;  // Created with mode 0700 if it does not exist.
+  // The `--cluster` list. If it is empty, the node never bootstraps, and waits to be added to a cluster.
+  std::vector<ListedNode> founders;
+  // The addresses (HOST:PORT) of any nodes of a running cluster that this node asks to join. A node that
+  // already belongs to a cluster does not ask again.
   std::vector<std::string> join;
-  std::string peer_address;  // as others reach this node: the advertised ones
+  // This address and the next two are the advertised ones, which others connect to.
+  std::string peer_address;
   std::string client_address;
   std::string http_address;
   std::uint32_t priority = 0;
-  // A node that is listed alone and has no log listens for so long before it founds a cluster: others may
-  // have joined it before it lost its disk, and dial it still.
+  // A node with an empty log that is alone in its `--cluster` list waits this long before it bootstraps. It
+  // may have lost its disk after other nodes joined it, and those nodes would still be dialling it.
   std::chrono::milliseconds founds_alone_after{0};
   BootstrapGuard bootstrap_guard;
-  std::uint32_t newest_command = chat::kNewestCommand;  // that it says it knows; tests play an older release
+  // The newest command that this node's Hello claims to support. Tests lower it to imitate an older release.
+  std::uint32_t newest_command = chat::kNewestCommand;
   std::chrono::milliseconds tick{20};
-  raft::TimingConfig timing;  // in ticks
+  raft::TimingConfig timing;  // Measured in ticks.
   ReplicaLimits limits;
   wal::Options log{.recovered_tail_bytes = limits.flow.max_cached_bytes,
                    .left_free_bytes = 16ULL * 1024 * 1024};
-  std::string sqlite_vfs;                   // empty: the default one
-  bool has_search = false;                  // its index is on the real disk, whatever the VFS
-  std::shared_ptr<CoreThread> core_thread;  // none: one of its own
-  // Empty: the system's clock. Tests move it.
+  std::string sqlite_vfs;                   // If empty, SQLite's default VFS is used.
+  bool has_search = false;                  // The search index ignores `sqlite_vfs` and uses the real disk.
+  std::shared_ptr<CoreThread> core_thread;  // If null, the replica starts a dedicated thread.
+  // Returns Unix time in milliseconds. If empty, the system clock is used. Tests set it to control the time.
   std::function<std::int64_t()> wall_clock;
-  // Empty: the clock that goes on while the machine sleeps. Tests move it. Called on any thread.
+  // If empty, boot_now() is used. Tests set it to control the time. It may be called on any thread.
   std::function<BootTime()> boot_clock;
-  // The log on disk can no longer be written or read. Empty: the process is stopped, as it must be; a test
-  // that runs several nodes in one process stops this node alone.
+  // Called when the log on disk can no longer be written or read. If empty, the process exits, which is the
+  // only safe reaction in production. A test that runs several nodes in one process stops just the affected
+  // node.
   std::function<void(const std::string& what)> on_fatal;
 };
 
 class Replica : public ChatNode {
  public:
-  // Recovers the log and the state, and starts. `files` and `transport` must outlive it. The error says why
-  // this node cannot start, for people. A state that cannot be opened is none (rule 16): the node starts, and
-  // says so in status().
+  // Recovers the log and the state, and starts the node. `files` and `transport` must outlive the replica. On
+  // failure, returns a message for the operator. A state that cannot be opened is not a failure (rule 16):
+  // the node starts anyway and reports the problem in status().
   [[nodiscard]] static std::expected<std::unique_ptr<Replica>, std::string> open(ReplicaOptions options,
                                                                                  wal::FileSystem& files,
                                                                                  Transport& transport);
-  // As kill().
+  // Behaves like kill(), unless the replica has already stopped.
   ~Replica() override = default;
 
-  // Hands leadership over, answers what waits, seals the log, commits and checkpoints the state. Takes well
-  // under two seconds.
+  // Shuts down cleanly: hands over leadership, completes all pending requests, seals the log, and commits and
+  // checkpoints the state. This takes well under two seconds.
   virtual void stop() = 0;
-  // As if the process had died, except that whoever waits is told (unknown): nothing is sealed, committed or
-  // flushed.
+  // Stops as if the process had crashed, without sealing, committing or flushing anything. Unlike in a crash,
+  // pending requests still receive an error.
   virtual void kill() = 0;
 };
 

@@ -1,5 +1,5 @@
-// Space: how much is free on the disks that a node writes to, in steps that each ask for something else.
-// Owned by: nobody, values. Any thread.
+// Classifies the free space of a node's disks into four levels. The less space is free, the more the node
+// restricts what it writes.
 #pragma once
 
 #include <algorithm>
@@ -10,23 +10,25 @@
 
 namespace parley::node {
 
-// The order is that of need; peers tell it by its number.
+// The levels are ordered from most to least free space. Peers exchange their numeric values.
 enum class Space : std::uint8_t {
   plenty,
-  scarce,  // the log keeps no more than it must
-  little,  // no new writes of clients, but what frees room; another node leads, if it has more
-  none,    // what is left is for votes, and for what is on its way
+  scarce,  // The node compacts its log more aggressively.
+  little,  // Client writes are refused, except deletions. A node with more space should lead.
+  none,    // The remaining space is reserved for votes and for entries in flight.
 };
 
-// What is on its way when writes end must still find its place: up to 64 MiB of entries. Half of it does in
-// the segments that the log has made ahead; the rest, SQLite's write-ahead log and what that brings into the
-// state take this. Of a small disk it is an eighth.
+// Returns the amount of free space below which client writes are refused. Up to 64 MiB of entries may still
+// be in flight at that point. Half of that fits into the log's preallocated segments. The reserve holds the
+// other half, SQLite's WAL and the resulting growth of the state. A small disk reserves an eighth of its
+// size.
 [[nodiscard]] constexpr std::uint64_t reserve_bytes(const wal::DiskRoom& disk) {
   return std::min<std::uint64_t>(64ULL * 1024 * 1024, disk.size_bytes / 8);
 }
 
-// The step that a disk is on. Back up it goes only with half as much again, or the writes that it lets in
-// would end it at once. Passive. Owned by: whoever looks at the disk.
+// Tracks the level of one disk, with hysteresis. The level improves only when the free space is 1.5 times the
+// threshold. Otherwise the writes that the better level allows would at once push the disk back to the worse
+// level. Not thread-safe.
 class SpaceGauge {
  public:
   Space look(const wal::DiskRoom& disk) {
@@ -47,10 +49,10 @@ class SpaceGauge {
   Space room_ = Space::plenty;
 };
 
-// News for the core loop.
+// The event that reports a node's free space to the core loop.
 struct SpaceSeen {
   Space room = Space::plenty;
-  std::string what;  // for people, of the fuller disk
+  std::string what;  // Describes the fuller disk for the operator.
 };
 
 }  // namespace parley::node

@@ -1,5 +1,6 @@
-// The payload of a command's log entry: the leader's stamp (two little-endian 64-bit numbers:
-// cluster_time_ms, wall_unix_ms), then the command's bytes. Owned by: nobody. Any thread.
+// Encodes and parses the payload of a log entry that carries a command. The payload starts with the leader's
+// timestamp, as two little-endian 64-bit numbers (cluster_time_ms and wall_unix_ms). The encoded command
+// follows.
 #pragma once
 
 #include <optional>
@@ -14,12 +15,12 @@ inline constexpr std::size_t kStamp_bytes = 16;
 
 struct StampedCommand {
   chat::Stamp stamp;
-  std::string_view command;  // points into the entry's payload
+  std::string_view command;  // Points into the entry's payload.
 };
 
 [[nodiscard]] base::Payload make_stamped_entry(const chat::Stamp& stamp, std::string_view command);
 
-// Nothing: shorter than a stamp, not an entry of ours.
+// Returns nullopt if `entry` is too short to hold a timestamp.
 [[nodiscard]] std::optional<StampedCommand> read_stamped_entry(std::string_view entry);
 
 }  // namespace parley::node

@@ -9,7 +9,7 @@
 namespace parley::node {
 namespace {
 
-// Longer than it takes to replace a wiped member, which must first be silent for five seconds.
+// This is longer than it takes to replace a wiped member, which must first be unreachable for five seconds.
 constexpr std::chrono::seconds kExpectedWaitForCluster{15};
 
 }  // namespace

@@ -1,5 +1,7 @@
-// StatusBoard: what a node knows of itself and its cluster, for whoever asks; and the lines of the program's
-// log that tell of changes. Owned by: the replica. Written by the core thread, read by any.
+// StatusBoard holds the latest status of a node and its cluster, so that other threads can read it without
+// involving the core loop. It also logs changes of leader, trouble and alarm.
+//
+// Thread-safe. The core thread writes, and any thread may read.
 #pragma once
 
 #include <atomic>
@@ -20,7 +22,7 @@ class StatusBoard {
   explicit StatusBoard(base::NodeId self);
 
   void founded(const raft::Founding& founding);
-  // With the wall time that commands are stamped with at `at`.
+  // Replaces the status. `wall_unix_ms` is the cluster's wall time at the moment `at`.
   void publish(NodeStatus status, std::int64_t wall_unix_ms, SteadyTime at);
 
   [[nodiscard]] bool is_founded() const { return is_founded_.load(std::memory_order_acquire); }
@@ -28,21 +30,22 @@ class StatusBoard {
   [[nodiscard]] NodeStatus status() const;
   [[nodiscard]] base::ClusterId cluster_id() const;
   [[nodiscard]] std::optional<chat::TokenKey> token_key() const;
+  // Returns the last published wall time, advanced by the time that has passed since.
   [[nodiscard]] std::int64_t wall_unix_ms(SteadyTime now) const;
 
  private:
   void tell_changes(const NodeStatus& next);
   void log_trouble(const NodeStatus& next, SteadyTime now);
 
-  const std::string name_;  // for the program's log
+  const std::string name_;
   std::atomic<bool> is_founded_{false};
   std::atomic<bool> is_writable_{false};
-  mutable std::mutex mutex_;  // guards what follows
+  mutable std::mutex mutex_;  // Guards the members below.
   NodeStatus status_;
   std::int64_t wall_unix_ms_ = 0;
   SteadyTime at_;
   const SteadyTime started_at_ = at_;
-  bool has_warned_ = false;  // about the current trouble
+  bool has_warned_ = false;  // True if the current trouble was already logged as a warning.
   std::optional<chat::TokenKey> token_key_;
 };
 

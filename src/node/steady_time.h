@@ -1,4 +1,4 @@
-// Private to node: a point of the monotonic clock, which no one sets.
+// SteadyTime is a point in time on the monotonic clock, which changes to the system time do not affect.
 #pragma once
 
 #include <chrono>

@@ -1,19 +1,19 @@
-// Transport: carries PeerMessages between nodes. Implemented by gateway (sockets) and by InMemoryTransport
-// (tests, simulation). Owned by: the program (or the test); outlives the node that uses it.
+// Transport is the interface that carries PeerMessages between nodes. The gateway implements it with sockets,
+// and tests use InMemoryTransport. A transport must outlive the node that uses it.
 //
-// Connections and links. A node dials every peer of set_peers() and keeps one connection to it: its *link*,
-// on which it sends. Answers come on the peer's own link. The first message in each direction of a connection
-// is a Hello, so both ends know the other's (id, incarnation, cluster) before anything else, and everything
-// that follows on that connection comes from that life of that node. Messages on a link arrive in the order
-// in which they were sent, each at most once; any of them may be lost.
+// A node dials every peer passed to set_peers() and keeps one outgoing connection to it, called the *link*.
+// The node sends only on its own links, so replies arrive on the peer's link. The first message in each
+// direction of a connection is a Hello. Both ends therefore know the other's id, incarnation and cluster
+// first, and all later messages on the connection come from that incarnation. Messages on a link arrive in
+// order and at most once, but any of them may be lost.
 //
-// Whose address is whose: an address that answers with another id, or whose Hello the handler refuses, is not
-// used for this peer, and the next of its addresses is tried; a reconnect begins with the address that worked
-// last.
+// A peer can have several addresses. If the node at one address has a different id, or the handler rejects
+// its Hello, the transport tries the next address. A reconnect starts with the address that worked last.
 //
-// Whose id is not known yet: a peer of no id is whoever answers at its addresses. Its link is to the id that
-// the Hello names, as any other. There is one link to a peer, however many ways lead to it: one that is named
-// by its id has that one, and keeps it when the other way is no longer named.
+// A peer can also be given without an id. The transport then accepts any node at those addresses, and uses
+// the id from its Hello. There is only one link to each node, even if several entries lead to it. If one of
+// those entries names the node's id, the link belongs to that entry and stays open when the others are
+// removed.
 #pragma once
 
 #include <cstdint>
@@ -28,58 +28,61 @@
 namespace parley::node {
 
 struct PeerAddresses {
-  base::NodeId id;                     // none: whoever answers there; several of these may be named
-  std::vector<std::string> addresses;  // HOST:PORT, tried in this order
+  base::NodeId id;                     // If none, any node is accepted. Several entries may have no id.
+  std::vector<std::string> addresses;  // HOST:PORT, tried in this order.
   bool operator==(const PeerAddresses&) const = default;
 };
 
 enum class LinkLoss : std::uint8_t {
-  closed,    // the connection ended; one reconnect at once has been tried and failed, met another process, or
-             // was closed again soon (rule 10)
-  silent,    // keepalive ran out
-  replaced,  // this end closed it: peers changed, or shutdown
+  // The connection ended, and one immediate reconnect failed, reached a different process, or was closed
+  // again soon afterwards (rule 10).
+  closed,
+  silent,    // The keepalive timed out.
+  replaced,  // This node closed the link, because its peers changed or it is shutting down.
 };
 
-// The node's side. Called on the transport's threads, for one peer from one thread at a time; must not block.
+// The node implements PeerHandler to receive events from the transport. The methods run on the transport's
+// threads and must not block. Calls for the same peer never overlap.
 class PeerHandler {
  public:
   virtual ~PeerHandler() = default;
-  // The other end of a new connection, dialled or accepted, says who it is; called again when it sends a
-  // later Hello. An error refuses it: the transport closes the connection, tells the other end the reason,
-  // and logs it once.
+  // Called for every Hello on an incoming or outgoing connection. Returning an error rejects the peer: the
+  // transport sends the reason to the peer, closes the connection, and logs the reason once.
   [[nodiscard]] virtual std::expected<void, std::string> on_hello(const Hello& hello) = 0;
-  // The node dialled as `peer` refused this node's Hello, and why. May be repeated with each attempt. None:
-  // whoever answered there did.
+  // Called when `peer` rejects this node's Hello, possibly on every connection attempt. `peer` is none if the
+  // node was dialled without an id.
   virtual void on_refused(base::NodeId peer, const std::string& reason) = 0;
-  // What came together, in order; never a Hello. `from` said who it is in the Hello of this connection.
-  // None: a sign of life, while much is on its way over a slow link.
+  // Delivers messages that arrived together, in order. They never include a Hello. `from` is the identity in
+  // the connection's Hello. An empty vector shows that the peer is alive while a large frame is still
+  // arriving.
   virtual void on_messages(const Speaker& from, std::vector<PeerMessage> messages) = 0;
-  // This node's link to `peer` can be used: what is sent from now on goes there.
+  // Called when this node's link to `peer` becomes usable. Later calls to Transport::send() use that link.
   virtual void on_link_up(const Speaker& peer) = 0;
-  // What was sent to `peer` since on_link_up may not have arrived, and nothing of it will arrive any more
-  // (but it may have arrived). Not called while a reconnect that is tried at once finds the same process of
-  // the same node (Hello::process), and lasts.
+  // Called when the link to `peer` is lost. Messages sent since on_link_up() may or may not have arrived, and
+  // no more of them will arrive. It is not called if an immediate reconnect reaches the same process run of
+  // the same node and stays open.
   virtual void on_link_down(const raft::Member& peer, LinkLoss why) = 0;
 };
 
-// All calls: any thread; none blocks.
+// Thread-safe. No method blocks, except that stop() waits for running handler calls.
 class Transport {
  public:
   virtual ~Transport() = default;
-  // From here on the handler is called. `hello` is what this node says of itself.
+  // Starts connecting and calling `handler`. The transport introduces this node to its peers with `hello`.
   virtual void start(Hello hello, PeerHandler& handler) = 0;
-  // No handler call is running or will come once it has returned. Waits for those; not to be called from one.
+  // Waits for running handler calls to finish, and makes no further ones. A handler must not call stop().
   virtual void stop() = 0;
-  // Replaces what this node says of itself: to new connections, and, as one more message, on those that are
-  // open.
+  // Replaces this node's Hello. New connections use the new Hello, and open connections send it as an extra
+  // message.
   virtual void set_hello(Hello hello) = 0;
-  // Who is to be dialled, and where. A link that works stays, whatever its addresses are now, as long as its
-  // peer is named; those that are no longer named are disconnected. This node itself is ignored.
+  // Sets the peers to dial. A working link stays open as long as its peer is in the list, even if the peer's
+  // addresses have changed. Links to all other peers are closed. An entry for this node itself is ignored.
   virtual void set_peers(std::vector<PeerAddresses> peers) = 0;
-  // False: not sent and never will be (no link to this peer, or its queue is full: bounded in messages and
-  // bytes). True: queued in order; lost if the link goes down. It may leave at once, and does with flush().
+  // Queues a message, which is lost if the link goes down. The message is sent by the next flush() at the
+  // latest. Returns false, and drops the message, if there is no link to the peer or the link's queue has
+  // reached its limit of messages or bytes.
   [[nodiscard]] virtual bool send(base::NodeId to, PeerMessage message) = 0;
-  // What was sent together leaves together.
+  // Sends the queued messages together.
   virtual void flush() = 0;
 };
 

@@ -21,7 +21,8 @@ base::Error overload() {
   return error;
 }
 
-// Of this attempt.
+// Fails the write because this attempt was refused. The outcome is unknown if an earlier attempt is
+// unresolved.
 void refuse(PendingWrite& write, base::Error error) {
   if (write.attempts.may_have_happened()) {
     error.outcome = base::Outcome::unknown;
@@ -29,11 +30,12 @@ void refuse(PendingWrite& write, base::Error error) {
   write.done(std::unexpected(std::move(error)));
 }
 
-// Of the state, once it is swept: what others write next finds its place there.
+// Returns true for commands that delete data. Once that data is swept, later writes can reuse its space in
+// the state.
 bool makes_room(std::string_view bytes) {
   const auto command = chat::decode_command(bytes);
   if (const auto* const guess = command ? std::get_if<chat::WrongPassword>(&*command) : nullptr) {
-    return guess->is_for_deletion;  // rule 18
+    return guess->is_for_deletion;  // Rule 18: a wrong password must be treated like the right one.
   }
   return command && (std::holds_alternative<chat::DeleteMessages>(*command) ||
                      std::holds_alternative<chat::DeleteFile>(*command) ||
@@ -62,7 +64,7 @@ void finish(PendingWrite& write, chat::CommandResult result) {
   if (write.attempts.may_have_happened() && was_not_looked_at) {
     base::Error error = chat::to_error(result);
     error.outcome = base::Outcome::unknown;
-    error.position = {};  // it decides nothing: an earlier attempt may have been executed
+    error.position = {};  // The verdict is not final, because an earlier attempt may have been executed.
     write.done(std::unexpected(std::move(error)));
     return;
   }
@@ -176,7 +178,7 @@ bool WriteRouter::send(std::uint64_t forward_id, const raft::Member& leader, con
 
 void WriteRouter::reply(const RemoteWriter& to, ForwardReply answer) {
   answer.forward_id = to.forward_id;
-  // Lost if there is no link: the origin asks again.
+  // If the reply is lost, the origin resends the write.
   [[maybe_unused]] const bool sent = send_(to.origin.id, std::move(answer));
 }
 
@@ -187,9 +189,9 @@ void WriteRouter::on_forward(const raft::Member& origin, const ForwardWrite& for
     return;
   }
   if (proposed_for_others_.contains(writer)) {
-    return;  // asked again: the entry is on its way, and its result answers both
+    return;  // This is a resend of a write that is already proposed. One reply answers both.
   }
-  // What does not decode could be applied nowhere: it must not get into the log.
+  // Keep a command that does not decode out of the log, because no node could apply it.
   if (const auto command = chat::decode_command(forward.command.view()); !command) {
     reply(writer, {.answer = base::refused(base::Code::invalid_argument, "BAD_COMMAND", command.error())});
     return;
@@ -222,7 +224,7 @@ void WriteRouter::on_reply(const raft::Member& from, ForwardReply reply) {
   if (auto* result = std::get_if<chat::CommandResult>(&reply.answer)) {
     finish(*write, std::move(*result));
   } else if (auto* error = std::get_if<base::Error>(&reply.answer)) {
-    // The refusal speaks of this attempt alone.
+    // The leader's refusal applies only to this attempt.
     write->attempts.settle_latest();
     if (write->attempts.may_have_happened()) {
       error->outcome = base::Outcome::unknown;
@@ -232,8 +234,8 @@ void WriteRouter::on_reply(const raft::Member& from, ForwardReply reply) {
     if (std::get<ForwardFailure>(reply.answer) == ForwardFailure::not_proposed) {
       write->attempts.settle_latest();
     }
-    // Not flushed: who said so is still the leader as far as this node knows, and would be asked again at
-    // once. The next change of leader or the next tick sends it.
+    // Do not dispatch the write now. This node still regards the sender as the leader, and would forward the
+    // write straight back to it. The next tick or change of leader dispatches the write.
     waiting_.push_back(std::move(write));
   }
 }
@@ -245,7 +247,7 @@ void WriteRouter::on_link_down(const raft::Member& peer, SteadyTime now) {
 }
 
 void WriteRouter::take_back_forwarded(const std::function<bool(const Forwarded&)>& which, SteadyTime now) {
-  // In the order in which they were sent.
+  // Sort the ids, so that the writes are queued in the order in which they were sent.
   std::vector<std::uint64_t> ids;
   for (const auto& [id, forwarded] : forwarded_) {
     if (which(forwarded)) {
@@ -285,7 +287,8 @@ void WriteRouter::on_status(const LogStatus& status, SteadyTime now) {
       lose(std::move(proposed.writer));
     }
   }
-  // Whoever led may have died with what it was sent, or have handed over: ask the new one.
+  // The previous leader may have crashed or handed over without committing the writes that were forwarded to
+  // it, so send them to the new leader.
   take_back_forwarded(
       [&status](const Forwarded& forwarded) { return status.leader && forwarded.leader != *status.leader; },
       now);
@@ -306,7 +309,7 @@ std::vector<ApplyItem> WriteRouter::claim(std::vector<raft::Entry> committed) {
       if (proposed.place == LogPlace{item.entry.index, item.entry.term}) {
         item.writer = std::move(proposed.writer);
       } else {
-        // Another leader's entry stands where this one was.
+        // An entry of another leader has replaced the proposed entry.
         lose(std::move(proposed.writer));
       }
     }
@@ -338,12 +341,13 @@ void WriteRouter::expire(SteadyTime now) {
       continue;
     }
     fail(**write, base::Code::deadline_exceeded, "DEADLINE_EXCEEDED", "The write was not confirmed in time.");
-    proposed.writer = {};  // the entry stays in the log; nobody waits for it any more
+    proposed.writer = {};  // The entry stays in the log, but its result has no recipient.
   }
 }
 
-// To the same leader under the same id: the answer to any of them counts. A leader that is slow would
-// otherwise be asked again and again, and never heard. Without a leader it waits for one, as all do.
+// Resends forwarded writes whose reply is overdue. If the leader is unchanged, the write keeps its forward
+// id, so a reply to any copy counts. With a new id each time, every reply from a slow leader would come too
+// late to match. If that node is no longer the leader, the write returns to the queue.
 void WriteRouter::resend(SteadyTime now) {
   take_back_forwarded(
       [&](const Forwarded& forwarded) {
@@ -356,7 +360,7 @@ void WriteRouter::resend(SteadyTime now) {
       late.push_back(id);
     }
   }
-  std::ranges::sort(late);  // they keep their order
+  std::ranges::sort(late);  // Resend the writes in their original order.
   for (const std::uint64_t id : late) {
     Forwarded& forwarded = forwarded_.at(id);
     forwarded.sent_at = now;

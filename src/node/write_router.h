@@ -1,14 +1,15 @@
-// WriteRouter: brings each write into the log of whoever leads (docs/protocol.md, rule 6). A write waits here
-// while there is no leader, is proposed if this node leads, or goes to the leader with the same bytes; after
-// a change of leader, a lost link or a lost answer it is sent again, until its deadline. It also answers the
-// writes that other nodes bring, and gives each committed entry the writer who waits for it.
+// WriteRouter gets each write into the leader's log (docs/protocol.md, rule 6). If this node is the leader,
+// the router proposes the write. On a follower, it forwards the write to the leader. While there is no
+// leader, the write waits. After a change of leader, a lost link or a lost reply, the router sends the same
+// bytes again until the write's deadline.
 //
-// What an outcome is:
-//   - refused: no attempt has ever reached a leader's log;
-//   - unknown: an attempt may have, and no result is known. What happens to a later attempt never turns
-//     this into refused, and only a result ends it well.
+// On the leader, the router also proposes the writes that followers forward, and matches each committed entry
+// with the writer that is waiting for its result.
 //
-// Passive. Owned by: the core loop. Core thread alone.
+// A write that ends without a result is reported as refused only if no attempt can have reached a log.
+// Otherwise its outcome is unknown, even if a later attempt was refused.
+//
+// Passive. Used only on the core thread.
 #pragma once
 
 #include <cstdint>
@@ -30,44 +31,48 @@
 namespace parley::node {
 
 struct WriteLimits {
-  std::chrono::milliseconds no_leader_answer{2000};  // without a leader for this long: UNAVAILABLE at once
-  // A forwarded write without an answer for this long is sent again: the answer may have been lost.
+  // After this long without a leader, writes fail at once with UNAVAILABLE.
+  std::chrono::milliseconds no_leader_answer{2000};
+  // A forwarded write is sent again after this long without a reply, because the reply may have been lost.
   std::chrono::milliseconds resend{1500};
-  std::size_t max_proposed = 65'536;  // of this leader's entries that are not applied yet; beyond: overloaded
+  // The leader refuses writes as overloaded while this many of its proposed writes await their commit.
+  std::size_t max_proposed = 65'536;
 };
 
 class WriteRouter {
  public:
-  // False: not sent, and never will be.
+  // Sends a message to a peer. Returns false if the message was dropped.
   using Send = std::move_only_function<bool(base::NodeId, PeerMessage)>;
 
-  // `first_forward_id`: random, so that no answer meant for an earlier life of this node finds a write of
-  // this one.
+  // `first_forward_id` must be random, so that a reply meant for an earlier process run of this node cannot
+  // match a write of the current run.
   WriteRouter(OrderedLog& log, ClusterClock& clock, Send send, WriteLimits limits,
               std::uint64_t first_forward_id, SteadyTime now);
 
-  // A write of a client of this node; one that apply could not finish comes back the same way.
+  // Accepts a write from a local client, or takes back a write that this node could not apply.
   void submit(PendingWritePtr write, SteadyTime now);
-  // A command of the node itself, for which nobody waits. Nothing: not the leader, or it cannot be taken now.
+  // Proposes a maintenance command, which has no waiting writer. Returns nullopt if this node is not the
+  // leader or the log cannot accept the command now.
   std::optional<LogPlace> propose_housekeeping(std::string_view command, SteadyTime now);
-  // From another node.
+  // Proposes a write that `origin` has forwarded, or replies with the reason why it cannot be proposed.
   void on_forward(const raft::Member& origin, const ForwardWrite& forward, SteadyTime now);
   void on_reply(const raft::Member& from, ForwardReply reply);
   void on_link_up(SteadyTime now);
   void on_link_down(const raft::Member& peer, SteadyTime now);
-  // The leader takes nothing more of clients. Space::little: but what makes room. `why`: for them.
+  // At SpaceLevel::critical, the leader refuses all client writes except those that free space. At
+  // SpaceLevel::exhausted, it refuses those too. `reason` is the error message for the clients.
   void room_is(Space room, std::string why);
-  // After LogOutput::status_changed.
+  // Call this whenever LogOutput::status_changed is set.
   void on_status(const LogStatus& status, SteadyTime now);
-  // Committed entries, each with who waits for it.
+  // Pairs each committed entry with the writer that is waiting for its result, if there is one.
   [[nodiscard]] std::vector<ApplyItem> claim(std::vector<raft::Entry> committed);
   void tick(SteadyTime now);
-  // Answers everything that waits.
+  // Fails all writes that are still in the router.
   void stop();
 
-  // Nothing of a client (of this node or of another) waits.
+  // Returns true if the router holds no client write, whether local or forwarded by another node.
   [[nodiscard]] bool is_idle() const;
-  // No leader for WriteLimits::no_leader_answer.
+  // Returns true if there has been no leader for WriteLimits::no_leader_timeout.
   [[nodiscard]] bool is_leaderless(SteadyTime now) const;
 
  private:
@@ -82,15 +87,18 @@ class WriteRouter {
   };
 
   void flush(SteadyTime now);
-  // True: the front of waiting_ has been taken from it.
+  // Proposes, forwards or fails the first write in waiting_. Returns true if the caller must now pop it, and
+  // false if the write has to keep waiting.
   [[nodiscard]] bool start_front(SteadyTime now);
   [[nodiscard]] bool send(std::uint64_t forward_id, const raft::Member& leader, const PendingWrite& write,
                           SteadyTime now);
   void resend(SteadyTime now);
+  // Handles a proposal whose result this node will not see. A local write is queued again, and the origin of
+  // a forwarded write is told to retry.
   void lose(Writer writer);
   void take_back_forwarded(const std::function<bool(const Forwarded&)>& which, SteadyTime now);
   void reply(const RemoteWriter& to, ForwardReply answer);
-  // Nothing: there is room for it.
+  // Returns a DISK_FULL error if the current space level does not allow `command`, and otherwise nullopt.
   [[nodiscard]] std::optional<base::Error> lacks_room(std::string_view command) const;
   void expire(SteadyTime now);
 
@@ -103,19 +111,20 @@ class WriteRouter {
   Space room_ = Space::plenty;
   std::string why_no_room_;
   std::deque<PendingWritePtr> waiting_;
-  std::deque<Proposed> proposed_;  // in order of position, all of one term
-  std::unordered_set<RemoteWriter, RemoteWriterHash>
-      proposed_for_others_;  // those of proposed_: asked again, not twice
+  std::deque<Proposed> proposed_;  // Ordered by position. All entries have the same term.
+  // The remote writers in proposed_. A write that is resent with the same forward id is not proposed twice.
+  std::unordered_set<RemoteWriter, RemoteWriterHash> proposed_for_others_;
   std::unordered_map<std::uint64_t, Forwarded> forwarded_;
   std::uint64_t next_forward_id_;
   SteadyTime next_expiry_check_;
 };
 
-// Ends a write with what applying it came to. A later attempt may find another verdict only where the id was
-// too far ahead: while an earlier one may be under way, that refusal is none.
+// Completes a write with the result of applying it. A verdict that rejects the request id as too far ahead or
+// as forgotten says nothing about earlier attempts. If one of those is unresolved, the outcome is unknown.
 void finish(PendingWrite& write, chat::CommandResult result);
 void finish(WriteResults& results);
-// Ends a write without a result.
+// Completes a write with an error. The outcome is unknown if any attempt is unresolved, and otherwise
+// refused.
 void fail(PendingWrite& write, base::Code code, std::string reason, std::string message);
 void fail(PendingWrite& write, base::NodeTrouble trouble, std::string message);
 
