@@ -21,7 +21,8 @@ void AddressBook::heard(const Hello& hello) {
   std::erase_if(heard_, [&](const Heard& known) { return known.id == hello.self.id; });
   heard_.push_back({hello.self.id, hello.peer_address, hello.has_state()});
   if (heard_.size() > kMaxHeard) {
-    // Whoever is there says Hello again; a listed peer is not pushed out by made-up ids.
+    // Evict the oldest unlisted peer, so that made-up ids cannot push out a listed one. An evicted peer that
+    // really exists will send another Hello.
     const auto oldest =
         std::ranges::find_if(heard_, [this](const Heard& known) { return !is_listed(known.id); });
     heard_.erase(oldest == heard_.end() ? heard_.begin() : oldest);
@@ -109,7 +110,8 @@ std::vector<PeerAddresses> AddressBook::peers(const raft::Configuration& members
       ids.insert(node.id);
     }
   }
-  // Who leads may be in nobody's list: it brings what this node is to have, and is answered.
+  // The leader may be in neither the configuration nor the `--cluster` list. This node must still dial it, to
+  // answer the entries or the snapshot that it sends.
   for (const Heard& node : heard_) {
     if (node.has_state && (!has_state || !leader || leader->id == node.id)) {
       ids.insert(node.id);
@@ -123,8 +125,8 @@ std::vector<PeerAddresses> AddressBook::peers(const raft::Configuration& members
       result.push_back({id, std::move(all)});
     }
   }
-  // Also dial the `--join` addresses while this node has no state, knows no announced peer addresses, or has
-  // no leader. In the last case every other address that it knows may be out of date.
+  // Also dial the `--join` addresses while this node has an empty log, knows no announced peer addresses, or
+  // has no leader. In the last case, every other address that it knows may be out of date.
   if (!has_state || logged_.empty() || !leader) {
     for (const std::string& address : join_) {
       result.push_back({.id = {}, .addresses = {address}});

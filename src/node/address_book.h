@@ -1,8 +1,9 @@
-// AddressBook: where each peer can be reached. The sources are the peer's own Hello, other members that are
-// connected to the peer, the `--cluster` list, and the log (AnnounceNode). All addresses are tried, and the
-// node that answers proves its identity, so a cluster whose addresses have all changed can meet again. A node
-// without state or without a leader also dials the `--join` addresses. The core loop owns the address book
-// and uses it on the core thread only.
+// AddressBook records where each peer can be reached. The sources are the peer's own Hello, other members
+// that are connected to the peer, the `--cluster` list, and the log (AnnounceNode). All addresses are tried,
+// and the node that answers proves its identity, so a cluster whose addresses have all changed can reconnect.
+// A node with an empty log or without a leader also dials the `--join` addresses.
+//
+// Used only by the core loop, on the network thread.
 #pragma once
 
 #include <map>
@@ -23,21 +24,25 @@ class AddressBook {
       : self_(self), listed_(std::move(listed)), join_(std::move(join)) {}
 
   void heard(const Hello& hello);
-  // Addresses that another member has reported. Those of nodes outside `members` are ignored.
+  // Records addresses that another member has reported. Addresses of nodes outside `members` are ignored.
   void relayed(const std::vector<ListedNode>& nodes, const raft::Configuration& members);
+  // Records the addresses that nodes have announced through the log.
   void logged(std::vector<chat::NodeAddresses> nodes);
-  // Without state: those of the list, whoever has state, and who is to be joined. With state: the members and
-  // who leads, which may be a newer one; without a leader, whoever has state.
+  // Returns the peers to dial. `has_state` is false while this node's log is empty. Such a node dials the
+  // `--cluster` list, the `--join` addresses, and every known peer that has a log. Any other node dials the
+  // members and the leader, which may be missing from an outdated configuration. While it has no leader, it
+  // also dials every known peer that has a log.
   [[nodiscard]] std::vector<PeerAddresses> peers(const raft::Configuration& members,
                                                  const std::optional<raft::Member>& leader,
                                                  bool has_state) const;
-  // The addresses that the `connected` members gave in their own Hellos, for other members' relayed().
+  // Returns the addresses that the `connected` members sent in their own Hellos, to be relayed to other
+  // members.
   [[nodiscard]] std::vector<ListedNode> to_relay(const std::map<base::NodeId, raft::Member>& connected,
                                                  const raft::Configuration& members) const;
-  // Nothing: not announced.
+  // Returns null if the node has not announced its addresses through the log.
   [[nodiscard]] const chat::NodeAddresses* find_logged(base::NodeId id) const;
-  [[nodiscard]] std::string peer_address(
-      base::NodeId id) const;  // the one most likely right; empty: none known
+  // Returns the address that is most likely to be current, or an empty string if none is known.
+  [[nodiscard]] std::string peer_address(base::NodeId id) const;
 
  private:
   struct Heard {
@@ -52,7 +57,8 @@ class AddressBook {
   const base::NodeId self_;
   const std::vector<ListedNode> listed_;
   const std::vector<std::string> join_;
-  std::vector<Heard> heard_;  // the newest last; bounded: without state, any id can say Hello
+  // The newest is last. The size is bounded, because a node with an empty log can send a Hello under any id.
+  std::vector<Heard> heard_;
   std::map<base::NodeId, std::string> relayed_;
   std::map<base::NodeId, chat::NodeAddresses> logged_;
 };

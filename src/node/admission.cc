@@ -92,7 +92,8 @@ std::expected<void, std::string> Admission::check(const Hello& hello) const {
   if (has_state) {
     return check_member(hello);
   }
-  // Whoever has state is heard: this node waits to be taken in by it.
+  // This node's log is empty, so it admits any peer that has a log. That peer's cluster may be about to add
+  // this node.
   if (hello.has_state()) {
     return {};
   }

@@ -15,13 +15,15 @@
 namespace parley::node {
 namespace {
 
-// Few enough that the first of them does not wait long for its answer, enough to tell the watches in one go.
+// Results and events are flushed after this many entries. A smaller batch shortens the wait of its first
+// write, and a larger batch wakes the watch thread less often.
 constexpr std::size_t kEntriesPerAnswer = 128;
 constexpr std::chrono::milliseconds kLongestReopenDelay{30'000};
 constexpr std::chrono::milliseconds kStepEvery{4};
-constexpr std::chrono::seconds kLookEvery{1};  // at the file
-constexpr int kPagesPerStep = 512;             // of a copy: 2 MiB, about a millisecond between two commits
-constexpr int kRowsPerStep = 500;  // of a count: a quarter of a millisecond, a few if the disk is asked
+constexpr std::chrono::seconds kLookEvery{1};
+constexpr int kPagesPerStep = 512;  // 2 MiB, which takes about a millisecond to copy.
+// Hashing this many rows takes 0.25 ms, or a few ms if they are read from disk.
+constexpr int kRowsPerStep = 500;
 constexpr std::chrono::milliseconds kCountEvery{2};
 constexpr std::chrono::milliseconds kCountEveryUnderLoad{20};
 
@@ -29,7 +31,8 @@ chat::StateError given_up() {
   return {.what = "its data are not those that most nodes have; it takes theirs", .is_given_up = true};
 }
 
-// Its reads were answered or are too late, or it never had any: it only tells how fresh the state is.
+// A probe is an answered read barrier without any reads, either because it never had any or because they have
+// expired. Its only use is to update the age that stale reads report.
 bool is_probe(const ReadyReads& group) { return group.reads.empty(); }
 
 }  // namespace
@@ -58,10 +61,10 @@ Applier::Applier(std::unique_ptr<chat::StateMachine> state, const std::string& w
 bool Applier::apply_one(ApplyItem& item) {
   base::ensure(item.entry.index == received_.next(), "committed entries come in order and without a gap");
   received_ = item.entry.index;
-  // A state that was opened late may be ahead of what has come.
+  // A state that could not be opened at startup may already contain this entry.
   if (item.entry.index <= state_->applied()) {
     executed_ = std::max(executed_, item.entry.index);
-    // Who waits for the result of one asks again: it was another life of this state that had it.
+    // The entry's result is not available here, so a waiting writer has to retry to get the stored result.
     return std::holds_alternative<std::monostate>(item.writer);
   }
   auto applied = run_entry(*state_, item.entry);
@@ -83,7 +86,8 @@ bool Applier::apply_one(ApplyItem& item) {
   return true;
 }
 
-// Events first: a watch that begins "from now" after an acknowledgement does not show what was acknowledged.
+// Events are published before results are sent. Otherwise a watch that a client starts "from now", after its
+// write was acknowledged, could still show that write.
 void Applier::answer() {
   executed_since_answer_ = 0;
   publish_events();
@@ -113,16 +117,17 @@ void Applier::apply(std::vector<ApplyItem> items, SteadyTime now) {
   std::vector<RemoteWriter> remote;
   for (ApplyItem& item : items) {
     if (state_ && !is_behind_ && apply_one(item)) {
-      // A commit that fails takes nothing back from this entry's writer, who has its result.
+      // The entry's result stays valid even if the following SQLite commit fails.
       if (state_->uncommitted_entries() >= limits_.commit_entries) {
-        // Told before it can be read: what is replayed to a watch is never past the end of its session.
+        // Events must be published before readers can see their rows. Otherwise a watch could replay events
+        // from after the end of its session, before it is notified of that end.
         answer();
         static_cast<void>(commit());
       }
       continue;
     }
-    // The entry is in the log, and is run from there in its turn; its result is asked for again where
-    // somebody can apply it.
+    // This node has no result for the entry now. The entry is in the log, and is replayed from there if the
+    // state lacks it. Its writer retries to get the result from a node that can apply it.
     received_ = std::max(received_, item.entry.index);
     if (auto* write = std::get_if<PendingWritePtr>(&item.writer)) {
       writes.push_back(std::move(*write));
@@ -137,8 +142,8 @@ void Applier::apply(std::vector<ApplyItem> items, SteadyTime now) {
   }
 }
 
-// Rule 3: what was given out once is never given out again, whatever was rolled back since; being committed
-// and stored in the log, it comes out the same when it is run again.
+// No event is published twice, even if its entry is rolled back and applied again (rule 3). The first copy
+// remains correct, because applying a committed entry always produces the same events.
 void Applier::publish_events() {
   std::vector<chat::SharedEvent> events = std::exchange(events_, {});
   if (executed_ <= published_) {
@@ -150,10 +155,11 @@ void Applier::publish_events() {
 }
 
 void Applier::broke(const chat::StateError& error, bool needs_state) {
-  // What ran before is committed and stored: its results hold, whatever was rolled back here.
+  // The entries applied so far are committed in Raft and stored in the log, so their results are valid even
+  // if SQLite has rolled them back.
   answer();
   state_.reset();
-  progress_.synced.store(0, std::memory_order_release);  // the file may come back as another one
+  progress_.synced.store(0, std::memory_order_release);  // The file may be replaced before it is reopened.
   is_behind_ = false;
   open_since_.reset();
   reopen_at_ = now_ + reopen_delay_;
@@ -162,7 +168,7 @@ void Applier::broke(const chat::StateError& error, bool needs_state) {
   is_damaged_ = is_damaged_ || error.is_damaged;
   tell(
       {.why = error.what, .needs_state = needs_state || error.is_given_up, .is_given_up = error.is_given_up});
-  // Linearizable reads cannot be answered here (rule 16).
+  // This node cannot answer linearizable reads without its state (rule 16).
   fail_waiting_reads(base::NodeTrouble::state_failed,
                      "This node cannot apply what is committed: " + error.what);
 }
@@ -172,7 +178,7 @@ void Applier::tell(ApplyTrouble trouble) {
   outlet_.cannot_apply(trouble);
 }
 
-// What is not damaged is of use until another's state has come.
+// A state with a corrupt page stays in use until a snapshot arrives, because its other pages are still valid.
 void Applier::look_at_file() {
   next_look_ = now_ + kLookEvery;
   progress_.reusable_bytes.store(state_->reusable_bytes(), std::memory_order_relaxed);
@@ -215,7 +221,7 @@ void Applier::serve_stale(PendingRead read, SteadyTime now) {
     fail(read, base::Code::deadline_exceeded, "DEADLINE_EXCEEDED", "The read was not answered in time.");
     return;
   }
-  // A failed commit does not stand in the way: the snapshot is older then, and its age says so.
+  // If the commit fails, the read still runs. It then sees older data, and its response reports that age.
   if (state_ && state_->uncommitted_entries() > 0 && commit()) {
     serve_ready();
   }
@@ -301,8 +307,8 @@ void Applier::idle(SteadyTime now) {
   thin_probes();
 }
 
-// A probe comes every half a second. While the state does not follow, the oldest that waits is the first to
-// be true of it, the newest tells most, and those between are not worth keeping.
+// A probe arrives every half second, so probes pile up while the state lags. This keeps only two: the oldest,
+// which the state will satisfy first, and the newest, which gives the lowest age.
 void Applier::thin_probes() {
   const auto oldest = std::ranges::find_if(waiting_reads_, is_probe);
   const auto newest = std::ranges::find_if(waiting_reads_.rbegin(), waiting_reads_.rend(), is_probe);
@@ -312,8 +318,8 @@ void Applier::thin_probes() {
   }
 }
 
-// Whoever mended the disk may have put another file in the state's place. Readers may have it open: it is not
-// moved, and not used.
+// An operator who repaired the disk may have put a different file in the state's place. Such a file is
+// rejected here. It is not moved aside, because readers may have it open.
 chat::StateResult<std::unique_ptr<chat::StateMachine>> Applier::open_again() const {
   if (is_given_up_) {
     return std::unexpected(given_up());
@@ -330,7 +336,8 @@ chat::StateResult<std::unique_ptr<chat::StateMachine>> Applier::open_again() con
             file_.options().path +
             " is the state of another cluster. Move it away: this node's own is made again from the log"});
   }
-  // What came was stored; beyond it, the log itself must have what the state has run (rule 3).
+  // A state must never be ahead of its log (rule 3). Entries up to `received_` are known to be stored, so the
+  // log needs checking only beyond that position.
   if (applied > received_) {
     const auto entries = outlet_.read_log(applied);
     if (!entries || entries->empty()) {
@@ -360,7 +367,8 @@ void Applier::try_reopen(SteadyTime now) {
   is_behind_ = true;
   reopen_at_.reset();
   file_.opened();
-  // It could not be opened at the start, and is ahead of what has come: what it ran is only in its tables.
+  // A state that could not be opened at startup may be ahead of the entries received since. The events of the
+  // entries in between can then only be replayed from its tables.
   if (state_->applied() > executed_) {
     executed_ = state_->applied();
     published_ = executed_;
@@ -372,8 +380,8 @@ void Applier::try_reopen(SteadyTime now) {
   }
 }
 
-// One portion: a state that is made again takes minutes, in which stale reads want their answers, and the end
-// of the node is not to wait.
+// Replays only one batch of entries per call. Rebuilding a state can take minutes, and neither stale reads
+// nor a shutdown should wait that long.
 void Applier::catch_up() {
   if (state_->applied() < received_ && !run_from_log()) {
     return;
@@ -406,7 +414,7 @@ bool Applier::run_from_log() {
       broke(applied.error());
       return false;
     }
-    // What ran before it was lost with an earlier state, ran.
+    // Entries that were applied before the failure still count as applied, so `executed_` never decreases.
     executed_ = std::max(executed_, entry.index);
     std::ranges::move(applied->events, std::back_inserter(events_));
   }
@@ -414,8 +422,8 @@ bool Applier::run_from_log() {
   return commit();
 }
 
-// What ran in the old one is in the new one, or comes from the log again: no result and no event is given out
-// twice.
+// Every entry that was applied to the old state is either in the new state or replayed from the log. No
+// result or event is delivered twice.
 void Applier::change_state(const StateChange& change, SteadyTime now) {
   now_ = now;
   answer();
@@ -432,9 +440,10 @@ void Applier::change_state(const StateChange& change, SteadyTime now) {
   try_reopen(now);
 }
 
-// ---- the rows compared with those of others ----
+// ---- Hashing the rows, for comparison with other nodes ----
 
-// In small steps, so that no reply waits for long; under load a few of them, so that it comes to its end.
+// Hashes the rows in small steps, so that no write waits long. Under load the steps are less frequent, but
+// they continue so that the hash is eventually finished.
 void Applier::count_on() {
   if (!state_ || is_behind_ || now_ < next_count_ || !state_->wants_recount()) {
     return;
@@ -452,20 +461,21 @@ void Applier::count_on() {
 
 void Applier::give_up_state(base::Position counted_at, SteadyTime now) {
   now_ = now;
-  // Another file may have taken its place meanwhile.
+  // The hash may belong to a file that a snapshot has replaced since.
   if (counted_at > counted_) {
     return;
   }
   is_given_up_ = true;
   if (state_) {
-    // On a disk that takes nothing more, this process remembers it alone.
+    // If the mark cannot be written, for example to a full disk, only this process run knows about the
+    // quarantine.
     [[maybe_unused]] const auto marked = state_->give_up();
     broke(given_up());
   }
-  file_.opened();  // whoever reads it looks again
+  file_.opened();  // Makes readers reopen the file and see the mark.
 }
 
-// ---- a copy for another node, or a backup ----
+// ---- Copying the state, for a snapshot or a backup ----
 
 void Applier::copy_state(std::uint64_t id, const std::string& file, SteadyTime now) {
   now_ = now;
@@ -485,7 +495,7 @@ void Applier::copy_state(std::uint64_t id, const std::string& file, SteadyTime n
   }
 }
 
-// Between commits: a transaction that is open for long has its turn first.
+// The copy advances only while no transaction is open, so it waits for the next commit.
 void Applier::copy_on() {
   if (!copying_ || !state_ || open_since_ || now_ < copying_->next_step) {
     return;
@@ -520,8 +530,9 @@ void Applier::note_progress() {
   if (!state_) {
     return;
   }
-  // A state that was opened late may be ahead of what has come; the core counts what it has given out.
-  // A state that was opened anew may be behind what was given out and answered: that is never taken back.
+  // A reopened state may be ahead of the received entries, but the core loop must not see a position that it
+  // has not delivered. The state may also be behind results that were already sent, but the published
+  // position must not decrease.
   const std::uint64_t applied = std::min(state_->applied(), received_).value();
   progress_.applied.store(std::max(progress_.applied.load(std::memory_order_relaxed), applied),
                           std::memory_order_release);

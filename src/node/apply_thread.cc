@@ -23,7 +23,8 @@ void ApplyThread::run() {
   name_this_thread("apply");
   bool is_open = true;
   while (is_open) {
-    // Looked at before the queue: closed by then, it is drained once it is found empty.
+    // The flag is read before the queue. stop() closes the queue before it sets the flag, so if the flag was
+    // set and the queue is then empty, no more work can arrive.
     const bool is_ending = is_ending_;
     auto work = queue_.pop_all_until(applier_.next_wakeup(std::chrono::steady_clock::now()));
     is_open = !work.empty() || !is_ending;

@@ -1,5 +1,5 @@
-// ApplyThread: gives the applier what was committed and the reads that wait for it, until it ends. Owned by:
-// the replica. begin, end: one thread.
+// ApplyThread runs the Applier on its own thread. It takes committed entries, reads and other work from a
+// queue, and passes them to the Applier. start() and stop() must be called from the same thread.
 #pragma once
 
 #include <atomic>
@@ -14,7 +14,7 @@ namespace parley::node {
 
 using ApplyQueue = base::BoundedQueue<ApplyWork>;
 
-// How a node ends: as asked to, or as if the process had died.
+// Whether a node shuts down cleanly, or stops as if its process had crashed.
 enum class Farewell : std::uint8_t { orderly, killed };
 
 class ApplyThread {
@@ -22,7 +22,7 @@ class ApplyThread {
   ApplyThread(ApplyQueue& queue, Applier& applier) : queue_(queue), applier_(applier) {}
 
   void begin();
-  // Takes no more work, does what is there, lets go of the state, and ends the thread.
+  // Closes the queue, finishes the queued work, closes the state, and joins the thread.
   void end(Farewell farewell);
 
  private:
@@ -30,8 +30,8 @@ class ApplyThread {
   void work_on(ApplyWork& work);
 
   ApplyQueue& queue_;
-  Applier& applier_;                       // the thread's, while it runs
-  Farewell farewell_ = Farewell::orderly;  // written before is_ending_
+  Applier& applier_;                       // Used only by the thread while it runs.
+  Farewell farewell_ = Farewell::orderly;  // Must be written before `is_stopping_` is set.
   std::atomic<bool> is_ending_{false};
   std::jthread thread_;
 };

@@ -54,10 +54,11 @@ void BackupMaker::begin(std::shared_ptr<BackupSink> sink) {
   }
   thread_ = std::jthread([this, sink = std::move(sink)](const std::stop_token& stop) {
     name_this_thread("backup");
-    blobs_.hold(true);  // what the copy names may be deleted before its turn
+    blobs_.hold(true);  // Otherwise a blob that the copy refers to could be deleted before it is packed.
     const base::Result<void> end = make(*sink, stop);
     blobs_.hold(false);
-    [[maybe_unused]] const auto removed = files_.remove(path_);  // or at the next start
+    // If this fails, the next start deletes the file.
+    [[maybe_unused]] const auto removed = files_.remove(path_);
     {
       const std::scoped_lock done(mutex_);
       is_busy_ = false;
@@ -69,7 +70,7 @@ void BackupMaker::begin(std::shared_ptr<BackupSink> sink) {
 void BackupMaker::on_copied(const StateCopied& copied) { tell(copied_, copied); }
 
 void BackupMaker::stop() {
-  std::jthread ending;  // after the lock
+  std::jthread ending;  // Declared before the lock, so that the thread is joined after the lock is released.
   const std::scoped_lock lock(mutex_);
   is_stopped_ = true;
   ending = std::move(thread_);
@@ -81,7 +82,8 @@ base::Result<void> BackupMaker::make(BackupSink& sink, const std::stop_token& st
              [this](const base::Result<chat::Reader*>& reader, const AsOf&) {
                tell(has_passed_barrier_, reader.has_value());
              });
-  // Without a majority a backup is wanted most.
+  // If the read barrier fails, the backup is still made but marked as stale. A cluster that has lost its
+  // majority needs a backup most of all.
   const bool is_stale = !wait_for(has_passed_barrier_, stop).value_or(false);
   if (!copy_state_(file_)) {
     return no_backup("the node is overloaded");
@@ -145,7 +147,7 @@ base::Result<void> BackupMaker::pack_state(backup::Packer& packer, std::uint64_t
   return done;
 }
 
-// One that no node gives is left out, and the backup says so: all the rest is worth having.
+// A blob that no node can supply is recorded as missing, because the rest of the backup is still useful.
 base::Result<void> BackupMaker::pack_blobs(backup::Packer& packer, const Give& give,
                                            const std::stop_token& stop) {
   constexpr std::chrono::seconds kBlobPatience{5};

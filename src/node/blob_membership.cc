@@ -10,7 +10,8 @@
 namespace parley::node {
 namespace {
 
-// Returns nothing if the node has all blobs.
+// Returns a message that says why the node cannot be counted as having all blobs, or nullopt if it has them
+// all.
 std::optional<std::string> describe_shortfall(base::NodeId node, const std::optional<blobs::Report>& report) {
   if (!report) {
     return fmt::format("node {} did not answer", node.value());

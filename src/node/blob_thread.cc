@@ -15,7 +15,8 @@ namespace {
 
 constexpr std::size_t kMaxBlobPuts = 128;
 constexpr std::size_t kMaxBlobGets = 512;
-constexpr std::size_t kMaxBlobMessages = 4'096;  // one counts for each 4 KiB
+// A message takes one permit, plus one for each 4 KiB of data.
+constexpr std::size_t kMaxBlobMessages = 4'096;
 constexpr std::size_t kMaxBlobTasks = 2 * (kMaxBlobPuts + kMaxBlobGets + kMaxBlobMessages);
 constexpr std::chrono::seconds kInspectBlobDiskEvery{1};
 
@@ -53,7 +54,9 @@ void BlobThread::run(const std::stop_token& stop) {
       tasks = tasks_.pop_all_until(next);
     }
     members_.reset();
-    if (!tasks.empty()) {  // one at a time: each may wait for the disk, and no answer shall wait for them all
+    // Run only one task between steps. Each task may wait for the disk, and a response should not have to
+    // wait for all queued tasks.
+    if (!tasks.empty()) {
       tasks.front()();
       tasks.pop_front();
     }
@@ -153,7 +156,7 @@ void BlobThread::on_link_changed() {
 
 void BlobThread::on_status(const NodeStatus& status, std::optional<std::uint32_t> age_ms) {
   if (readiness_.observe(status, age_ms)) {
-    post([] {});  // wakes the blob thread, so that step() starts the requested catch-up
+    post([] {});  // Wakes the blob thread, so that step() starts the requested catch-up.
   }
 }
 

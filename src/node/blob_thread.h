@@ -1,5 +1,5 @@
-// BlobThread: runs the keeper of blobs, so that nobody else waits for its disk. It sleeps where there are no
-// files. Owned by: the replica. Any thread.
+// BlobThread runs the blobs::BlobService on its own thread, so that no other thread waits for disk access to
+// blobs. The thread is idle while the chat has no files. Thread-safe.
 #pragma once
 
 #include <atomic>
@@ -21,9 +21,9 @@ class BlobThread final : public BlobDesk, private blobs::Ports {
   BlobThread(ChatNode& node, Transport& transport, const PeerFormats& formats, wal::FileSystem& files,
              const std::string& data_folder, std::uint64_t seed);
 
-  // Once the node can be asked.
+  // Starts the thread. `node` must be ready to serve reads and status() by then.
   void begin();
-  // Who still waits is not called back.
+  // Joins the thread. The callbacks of unfinished calls are never called.
   void stop();
 
   void put(blobs::Blob blob, Deadline deadline, blobs::PutDone done) override;
@@ -31,11 +31,12 @@ class BlobThread final : public BlobDesk, private blobs::Ports {
   void survey(base::Position read_for, Deadline deadline, blobs::SurveyDone done) override;
 
   void on_message(base::NodeId from, blobs::Message message);
+  // Reports that the set of blobs that the state refers to may have changed, as of `position`.
   void on_changed(base::Position position);
   void on_link_changed();
   // See BlobReadiness::observe.
   void on_status(const NodeStatus& status, std::optional<std::uint32_t> age_ms);
-  // Nothing is removed meanwhile.
+  // While `is_paused` is true, the scrubber deletes no blobs.
   void hold(bool is_held);
   // Fills in the fields about blobs. The caller has filled in `status.as_of`.
   void describe(NodeStatus& status) const;
@@ -51,9 +52,11 @@ class BlobThread final : public BlobDesk, private blobs::Ports {
   void read_named(unsigned first_shelf) override;
   void warn(const std::string& what) override;
 
-  // Each holds a place, or is alone of its kind: so there is room.
+  // Queues a task. The queue has enough capacity, because each task either holds a permit or is the only
+  // queued task of its kind.
   void post(Task task);
-  // `begin(done)` runs on the thread, unless all places are taken.
+  // Takes a permit and runs `operation(done)` on the blob thread. If no permit is available, calls `done`
+  // with RESOURCE_EXHAUSTED instead.
   void post_call(const std::shared_ptr<Places>& places, auto done, auto begin);
   void run(const std::stop_token& stop);
   // Returns when the next step is due.
@@ -72,9 +75,9 @@ class BlobThread final : public BlobDesk, private blobs::Ports {
   std::atomic<bool> is_disk_full_{false};
   BlobReadiness readiness_;
   base::BoundedQueue<Task> tasks_;
-  // The thread's own.
+  // The following fields are used only on the blob thread.
   blobs::AskId last_ask_;
-  std::optional<blobs::Members> members_;  // for one step
+  std::optional<blobs::Members> members_;  // Cached for one loop iteration.
   blobs::Time warns_from_;
   blobs::Time inspects_disk_at_;
   std::optional<blobs::Keeper> keeper_;

@@ -13,8 +13,9 @@ namespace {
 
 constexpr std::size_t kMaxQueuedBatches = 4096;
 constexpr std::chrono::milliseconds kSealAfter{10};
-constexpr std::chrono::milliseconds kDeletionEvery{20};  // of a segment: a sync that takes some ms
-constexpr std::chrono::milliseconds kAttemptEvery{100};  // of what waits for room
+// Deleting a segment needs a sync, which takes a few milliseconds.
+constexpr std::chrono::milliseconds kDeletionEvery{20};
+constexpr std::chrono::milliseconds kAttemptEvery{100};  // For writes that wait for free space.
 
 }  // namespace
 
@@ -110,7 +111,8 @@ void DiskWriter::run() {
   name_this_thread("disk");
   seal_at_ = Clock::now() + kSealAfter;
   while (true) {
-    // An empty batch would only take the room that others wait for.
+    // The log is not sealed while jobs are blocked, because the seal would use the free space that they are
+    // waiting for.
     const bool waits = jobs_.waits_for().has_value();
     const auto next_job_at = waits ? next_attempt_ : seal_at_.value_or(Clock::time_point::max());
     const auto deletion_at = jobs_.has_covered() ? next_deletion_ : Clock::time_point::max();
@@ -125,7 +127,7 @@ void DiskWriter::run() {
       }
       seal_at_ = Clock::now() + kSealAfter;
     } else if (is_stopping_ && (waits || !seal_at_)) {
-      return;  // drained, and sealed if that can be
+      return;  // The queue is empty, and the log is either sealed or cannot be written.
     } else if (!waits && seal_at_ && (is_stopping_ || now >= *seal_at_)) {
       if (!seal(now)) {
         return;

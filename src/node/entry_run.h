@@ -1,5 +1,5 @@
-// Private to node: one committed entry of the log, run on the state. Everything that decides is in the two:
-// no clock, nothing random. Owned by: nobody. Whoever owns the state.
+// Applies one committed log entry of any kind to the state machine. The result depends only on the state and
+// the entry, never on a clock or on randomness. Must be called on the thread that owns `state`.
 #pragma once
 
 #include "chat/state_machine.h"

@@ -8,7 +8,8 @@
 namespace parley::node {
 namespace {
 
-// The event that tells accounts that they are no longer in a room, or null for any other event.
+// Returns the room change if `event` notifies accounts that they are no longer in a room, or null for any
+// other event.
 const chat::RoomChanged* as_departure(const chat::Event& event) {
   const auto* const changed = std::get_if<chat::RoomChanged>(&event.what);
   return changed != nullptr && changed->change == chat::MemberChange::remove && !event.room ? changed
@@ -24,7 +25,8 @@ std::size_t size_bytes(const chat::Event& event) {
   if (const auto* changed = std::get_if<chat::MessageChanged>(&event.what)) {
     bytes += changed->message.size_bytes();
   }
-  // A list of members counts where it is new.
+  // Events share a room's list of members, so its size is charged only to the room changes that create a new
+  // list.
   if (const auto* changed = std::get_if<chat::RoomChanged>(&event.what); changed != nullptr && event.room) {
     bytes += changed->room.topic.size() + event.room->size() * sizeof(chat::Listener);
   }
@@ -119,7 +121,7 @@ void EventRing::push(base::Position applied, std::vector<chat::SharedEvent> even
   }
   end_ = applied;
   while (!events_.empty() && (events_.size() > max_events_ || bytes_ > max_bytes_)) {
-    // All events of one position go together.
+    // All events of one position are dropped together, so that the ring has every event after `floor_`.
     floor_ = events_.front()->position;
     while (!events_.empty() && events_.front()->position == floor_) {
       drop_oldest();

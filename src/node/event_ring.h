@@ -1,5 +1,8 @@
-// EventRing: the newest events of this node, in order of position, bounded in number and bytes. It has every
-// event after floor(). Passive; whoever owns it guards it. Owned by: WatchHub.
+// EventRing holds this node's newest events in order of position, so that a resuming watch can catch up
+// without querying the state. It is bounded in events and in bytes, and always contains every event after
+// floor().
+//
+// Not thread-safe. The WatchHub owns it and protects it with a mutex.
 #pragma once
 
 #include <cstddef>
@@ -35,17 +38,18 @@ class Departures {
 
 class EventRing {
  public:
-  // `floor`: events at or below are not known to the ring.
+  // The ring starts empty, and will contain only events after `floor`.
   EventRing(std::size_t max_events, std::size_t max_bytes, base::Position floor)
       : max_events_(max_events), max_bytes_(max_bytes), floor_(floor), end_(floor) {}
 
-  // Everything up to `applied` has been told with these (at most the rest: none).
+  // Appends `events`, which must be all events after end() up to `applied`. The list may be empty. Drops the
+  // oldest events if the ring exceeds its limits.
   void push(base::Position applied, std::vector<chat::SharedEvent> events);
-  // What came up to `position` is not told: the ring begins anew after it.
+  // Empties the ring and restarts it after `position`, because the events up to there will never be pushed.
   void skip_to(base::Position position);
   [[nodiscard]] base::Position floor() const { return floor_; }
   [[nodiscard]] base::Position end() const { return end_; }
-  // Those after `after`, which must not lie below floor().
+  // Returns the events after the given position, which must not be below floor().
   [[nodiscard]] std::vector<chat::SharedEvent> after(base::Position after) const;
   // The departures among the events in the ring.
   [[nodiscard]] const Departures& departures() const { return departures_; }
@@ -65,8 +69,8 @@ class EventRing {
   base::Position end_;
   std::size_t bytes_ = 0;
   std::deque<chat::SharedEvent> events_;
-  // The events that change or quote each message. The event that sent a message needs no entry, because its
-  // position is the message's id.
+  // For each message, the positions of the events that change or quote it. The event that sent a message
+  // needs no entry, because its position is the message's id.
   std::set<std::pair<chat::MessageId, base::Position>> references_;
   Departures departures_;
   std::uint64_t events_examined_ = 0;

@@ -50,7 +50,7 @@ std::optional<std::string> refuse_owner(const std::string& path, const FolderOwn
         "aside",
         path, members.front().id.value());
   }
-  // The log's incarnation is drawn when it is made.
+  // An incarnation is chosen at random when a log is created, so it identifies the member that owns this log.
   const auto same = std::ranges::find(members, owner.incarnation, &raft::Member::incarnation);
   const bool is_own =
       std::ranges::find(members, raft::Member{started.id, owner.incarnation}) != members.end();
@@ -100,7 +100,8 @@ std::string describe_folder_trouble(const std::string& path, const wal::DiskErro
           "have it mounted with locks",
           path);
     case ENOENT: {
-      // Its folder was there a moment ago, as far as making one tells.
+      // Creating the data folder reported that it exists, but creating `log` inside it failed. So the data
+      // folder is a dangling symbolic link.
       if (error.path == path + "/log") {
         return fmt::format("cannot use the data folder {}: it is a link to a folder that does not exist",
                            path);
@@ -116,7 +117,8 @@ std::string describe_folder_trouble(const std::string& path, const wal::DiskErro
     case EACCES:
     case EPERM: {
       const std::string why = std::generic_category().message(error.errno_value);
-      // A service begins in the root, which is not its own.
+      // The message shows the absolute path, because a system service starts in the root folder, where it may
+      // not write.
       const std::string whole = std::filesystem::absolute(path).lexically_normal().string();
       return error.path == path
                  ? fmt::format("cannot make the data folder {}: {}; --data names another", whole, why)

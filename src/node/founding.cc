@@ -9,7 +9,7 @@
 namespace parley::node {
 namespace {
 
-constexpr std::size_t kMaxHeard = 64;  // beyond it only listed nodes
+constexpr std::size_t kMaxHeard = 64;  // Beyond this number, only the Hellos of listed nodes are kept.
 
 bool contains(const std::vector<raft::Member>& members, const raft::Member& member) {
   return std::ranges::find(members, member) != members.end();
@@ -36,13 +36,14 @@ void Founder::heard(const Hello& hello) {
   const base::NodeId peer = hello.self.id;
   if (hello.has_state()) {
     heard_.erase(peer);
-    // Who dials one that is listed alone knows it: it was a member, and has lost its log.
+    // If the list names only this node and a peer with a log dials it, this node must have been a member of
+    // that peer's cluster and lost its own log.
     if (is_listed(peer) || listed_.size() == 1) {
       have_state_.insert(peer);
     }
     return;
   }
-  // Anybody can say Hello, under any id.
+  // The map is bounded, because any process can send a Hello under any id.
   if (is_listed(peer) || heard_.contains(peer) || heard_.size() < kMaxHeard) {
     heard_[peer] = hello;
   }
@@ -60,7 +61,7 @@ void Founder::lost(const raft::Member& peer) {
 
 void Founder::accepted_by(const raft::Member& peer) {
   refusals_.erase(peer.id);
-  refusals_.erase(base::NodeId());  // whoever it was: there is a better word now
+  refusals_.erase(base::NodeId());  // This acceptance also supersedes a rejection by a peer of unknown id.
 }
 
 void Founder::refused_by(base::NodeId peer, std::string reason) { refusals_[peer] = std::move(reason); }

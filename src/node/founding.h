@@ -1,12 +1,14 @@
-// Founder: how a cluster comes to be (docs/protocol.md, rule 1). Passive: hears Hellos, says what to do.
-//   1. Only the lowest id of the `--cluster` list founds, and only when every other listed node has said
-//      "no state, the same list" in its present incarnation.
-//   2. A node that has once heard of a listed peer with state never founds: it waits to be taken in. One that
-//      is listed alone does so for any peer.
-//   3. Entry 1 is offered only once it is stored here, and only to an (id, incarnation) that it names and
-//      that says that it has no state.
-//   4. A node takes an offer only if it has no state and the offer names it in its present incarnation.
-// Owned by: the core loop. Core thread alone.
+// The Bootstrapper decides when and how a new cluster starts (docs/protocol.md, rule 1). It follows four
+// rules:
+//   1. Only the node with the lowest id in the `--cluster` list creates entry 1. It waits until every other
+//      listed node, in its current incarnation, has reported an empty log and the same list.
+//   2. A node that has ever seen a listed peer with a non-empty log never bootstraps, and waits to be added
+//      to the cluster instead. If the list names only this node, that applies to any peer.
+//   3. Entry 1 is offered only after it is stored on this node, and only to an (id, incarnation) that the
+//      entry names and that reports an empty log.
+//   4. A node accepts an offer only if its log is empty and the offer names its current incarnation.
+//
+// Passive. Used only by the core loop, on the network thread.
 #pragma once
 
 #include <array>
@@ -22,46 +24,51 @@
 
 namespace parley::node {
 
-// Random bytes for a founding, from the OS.
+// The random values in entry 1, which come from the operating system.
 struct FoundingSecrets {
   base::ClusterId cluster_id;
-  std::string state_seed;  // 32 bytes
+  std::string state_seed;  // 32 bytes.
 };
 
 class Founder {
  public:
-  // `listed`: the `--cluster` list, sorted by id; empty: this node founds nothing and waits. A list of this
-  // node alone is a cluster of one. `stored`: entry 1, if this node's log has it.
-  // `former_members`: nodes that must also report an empty log first (BootstrapGuard::must_be_empty).
+  // `cluster_list` is the `--cluster` list, sorted by id. If it is empty, this node never bootstraps. If it
+  // names only this node, the node bootstraps a cluster of one. `stored` is entry 1, if this node's log has
+  // it. `former_members` are further nodes that must report an empty log first
+  // (BootstrapGuard::must_be_empty).
   Founder(raft::Member self, std::vector<ListedNode> listed, std::optional<raft::Founding> stored,
           std::vector<base::NodeId> former_members = {});
 
   void heard(const Hello& hello);
-  // The link is down: what this peer said need not be so any more.
+  // Forgets the peer's Hello, because it may no longer be true once the link is down.
   void lost(const raft::Member& peer);
-  // The peer takes this node's messages / does not take this node as it is, and why.
+  // These record whether a peer accepted or rejected this node's Hello.
   void accepted_by(const raft::Member& peer);
-  void refused_by(base::NodeId peer, std::string reason);  // none: of whom this node does not know the id
+  void refused_by(base::NodeId peer, std::string reason);  // `peer` is none if its id is unknown.
 
-  // Entry 1 to be stored now, if all of rule 1 holds. At most once.
+  // Returns entry 1 if this node should bootstrap the cluster now. The caller must store the entry. Succeeds
+  // at most once.
   [[nodiscard]] std::optional<raft::Founding> decide(const FoundingSecrets& secrets);
-  // Whether an offer is to be stored (rule 4).
+  // Returns true if this node should store an entry 1 that a peer offers. See rule 4 at the top of this file.
   [[nodiscard]] bool takes(const raft::Founding& offer) const;
-  // Whether this node may be taken in by a cluster that it did not help to found: it has nothing of its own.
+  // Returns true if this node may join an existing cluster, because it has neither stored nor created an
+  // entry 1.
   [[nodiscard]] bool may_join() const { return !stored_ && !decided_; }
-  // Entry 1 is on this node's disk.
+  // Records that entry 1 is durable on this node's disk.
   void stored(const raft::Founding& founding);
   [[nodiscard]] bool has_state() const { return stored_.has_value(); }
   [[nodiscard]] std::size_t heard_count() const { return heard_.size(); }
-  // Who is to be offered entry 1 now; each of its lives once for each Hello.
+  // Returns the peers to which entry 1 should be offered now. A peer is returned once for each Hello that it
+  // sends.
   [[nodiscard]] std::vector<raft::Member> take_offers();
-  // There was no link to take it: made again next time. (A Hello is heard before its link is up, and there
-  // may be no other.)
+  // Queues an offer again because there was no link to send it on. This is needed because a Hello arrives
+  // before its link is up, and the peer may never send another Hello.
   void not_offered(const raft::Member& peer);
 
-  // For people: what is being waited for, or why this node is not taken in. Empty: nothing.
+  // Returns a message for the operator that says what this node is waiting for or why a peer rejects it. The
+  // message is empty if there is no problem.
   [[nodiscard]] std::string trouble() const;
-  // Who does not let this node in, and why; empty: nobody refuses it.
+  // Returns a message that says which peer rejects this node and why, or an empty string if none does.
   [[nodiscard]] std::string refusal() const;
 
  private:
@@ -73,13 +80,14 @@ class Founder {
   std::optional<raft::Founding> stored_;
   std::vector<base::NodeId> former_members_;
   bool decided_ = false;
-  std::set<base::NodeId> have_state_;             // peers of rule 2, ever
-  std::map<base::NodeId, Hello> heard_;           // without state, link up
-  std::map<base::NodeId, std::string> refusals_;  // by whom, why
+  // Peers that have ever reported a non-empty log, and so forbid a bootstrap.
+  std::set<base::NodeId> have_state_;
+  std::map<base::NodeId, Hello> heard_;           // Connected peers with an empty log.
+  std::map<base::NodeId, std::string> refusals_;  // The reason of each peer that rejects this node.
   std::vector<raft::Member> offers_;
 };
 
-// "1=10.0.0.1:7701,2=…", as `--cluster` is written.
+// Formats the list in the syntax of `--cluster`, such as "1=10.0.0.1:7701,2=10.0.0.2:7701".
 [[nodiscard]] std::string describe(const std::vector<ListedNode>& listed);
 
 }  // namespace parley::node

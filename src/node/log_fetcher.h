@@ -1,5 +1,5 @@
-// LogFetcher: reads entries that are no longer in memory from the log on disk, on a thread of its own, so
-// that neither ticks nor syncs wait for it. Owned by: the replica. fetch: the core thread.
+// LogFetcher reads log entries that are no longer in memory from the disk. It has its own thread, so that
+// these reads delay neither Raft's ticks nor the log's syncs. The core loop calls fetch().
 #pragma once
 
 #include <functional>
@@ -15,7 +15,8 @@ namespace parley::node {
 
 class LogFetcher {
  public:
-  // Called on the fetcher's thread. The log cannot be read: Failed.
+  // Both callbacks run on the fetch thread. OnFailed is called if the log cannot be read, and the thread then
+  // exits.
   using Fetched = std::move_only_function<void(raft::FetchRequest, std::vector<raft::Entry>)>;
   using Failed = std::move_only_function<void(const std::string& what)>;
 
@@ -24,7 +25,7 @@ class LogFetcher {
   LogFetcher(const LogFetcher&) = delete;
   LogFetcher& operator=(const LogFetcher&) = delete;
 
-  // False, and the request untouched: the queue is full.
+  // Queues a request. If the queue is full, returns false and leaves `request` unchanged.
   [[nodiscard]] bool fetch(raft::FetchRequest& request) { return queue_.try_push(std::move(request)); }
   void stop();
 

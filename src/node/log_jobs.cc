@@ -7,7 +7,7 @@
 namespace parley::node {
 namespace {
 
-// A snapshot's install begins a write of its own (rule 8).
+// A batch that installs a snapshot must start a new write (rule 8).
 bool begins_write(const raft::StorageBatch& batch) { return batch.installed.has_value(); }
 
 }  // namespace
@@ -15,7 +15,7 @@ bool begins_write(const raft::StorageBatch& batch) { return batch.installed.has_
 wal::DiskResult<std::optional<std::uint64_t>> LogJobs::run(std::vector<LogJob> jobs) {
   for (LogJob& job : jobs) {
     if (auto* places = std::get_if<std::vector<raft::StoredPlace>>(&job)) {
-      log_.remember(std::move(*places));  // with the next batch, or with the seal
+      log_.remember(std::move(*places));  // The log writes them with the next batch or seal.
     } else {
       jobs_.push_back(std::move(job));
     }
@@ -68,8 +68,9 @@ wal::DiskResult<bool> LogJobs::compact(const raft::CompactionPoint& point) {
   return done;
 }
 
-// What lies before a point was stored before anybody could name the point: no batch that waits changes it.
-// The newest says all that those before it say.
+// Runs compaction ahead of the blocked batches. This is safe because all entries up to a compaction point
+// were stored before the point was chosen, so no blocked batch changes them. Only the newest point is used,
+// since it covers the older ones.
 wal::DiskResult<void> LogJobs::compact_first() {
   std::optional<raft::CompactionPoint> newest;
   std::erase_if(jobs_, [&newest](LogJob& job) {

@@ -1,7 +1,11 @@
-// LogJobs: what is done to the log on disk, in the order in which it was decided: batches are stored, old
-// entries are let go, what peers have is remembered. What finds no room waits, and all that follows it; but
-// compaction, which makes room, goes first then. Passive. Owned by: the disk thread (in the simulator: the
-// node), which alone calls it.
+// GroupCommitQueue executes writes to the log in the order in which they were queued. Consecutive batches
+// share one write and one sync (group commit). The other jobs compact the log, and record the members'
+// durable log positions.
+//
+// If a job fails for lack of disk space, it blocks the queue until a retry succeeds. Only compaction may
+// overtake blocked jobs, because it frees space.
+//
+// Passive. Used only on the disk thread, or directly by a simulated node.
 #pragma once
 
 #include <cstdint>
@@ -22,20 +26,22 @@ class LogJobs {
  public:
   explicit LogJobs(wal::Log& log) : log_(log) {}
 
-  // After those that wait. Batches that follow each other share one write and one sync. Answers the number of
-  // the last batch that is stored; nothing: there was none. After an error the log must not be used again.
+  // Appends `jobs` to the queue and executes as many jobs as possible. Returns the number of the last batch
+  // that this call stored, or nullopt if it stored none. After an error, the log must not be used again.
   [[nodiscard]] wal::DiskResult<std::optional<std::uint64_t>> run(std::vector<LogJob> jobs);
 
-  // Why jobs wait; nothing: none does. run() with no further ones tries again.
+  // Returns the error that blocks the queue, if any. Calling run() with an empty list retries the blocked
+  // jobs.
   [[nodiscard]] const std::optional<wal::DiskError>& waits_for() const { return waits_for_; }
 
-  // Old segments wait to be deleted. One a call, since each costs a sync during which batches wait: the first
-  // compaction of a long log frees thousands.
+  // Returns true if compacted segments may be waiting to be deleted.
   [[nodiscard]] bool has_covered() const { return has_covered_; }
+  // Deletes at most one segment, because each deletion needs a sync during which batches wait. The first
+  // compaction of a long log can free thousands of segments.
   [[nodiscard]] wal::DiskResult<void> delete_covered();
 
  private:
-  // False: it waits.
+  // The functions that return a bool return false if the job is blocked and must be retried.
   [[nodiscard]] wal::DiskResult<bool> store_next(std::optional<std::uint64_t>& stored);
   [[nodiscard]] wal::DiskResult<bool> compact(const raft::CompactionPoint& point);
   [[nodiscard]] wal::DiskResult<void> compact_first();

@@ -5,14 +5,17 @@
 namespace parley::node {
 namespace {
 
-constexpr std::uint64_t kStepsPerRetention = 16;            // by count: each step costs a record and its sync
-constexpr std::uint64_t kLeastBytes = 32ULL * 1024 * 1024;  // kept on a disk with little room
+// Compaction by entry count waits until it can delete 1/16 of `keep_entries`, because each compaction costs a
+// record and a sync.
+constexpr std::uint64_t kStepsPerRetention = 16;
+constexpr std::uint64_t kLeastBytes = 32ULL * 1024 * 1024;  // How much log is kept when free space is low.
 
-// What live members still miss.
+// Returns the highest index that this node and all reachable peers have stored.
 raft::Index slowest(const raft::Core& core) {
   raft::Index least = core.stored_index();
   for (const raft::PeerStatus& peer : core.status().peers) {
-    // None: it has nothing, and will be sent a snapshot.
+    // A peer without a match index has no entries. It will get a snapshot, so it does not hold back
+    // compaction.
     if (peer.recently_active && !peer.match.is_none()) {
       least = std::min(least, peer.match);
     }
@@ -46,7 +49,8 @@ std::optional<raft::Index> LogKeeper::decide(const raft::Core& core, raft::Index
   wanted = std::min(wanted, core.needed_after_snapshot().value_or(wanted));
   std::uint64_t most_bytes = retention_.most_bytes;
   if (given) {
-    // More entries than the snapshot is large are worth another snapshot.
+    // The log may exceed its limit by the snapshot's size. Beyond that, sending a new snapshot is cheaper
+    // than sending the entries.
     wanted = std::min(wanted, given->after);
     most_bytes += given->size_bytes;
   }

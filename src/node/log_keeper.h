@@ -1,6 +1,8 @@
-// LogKeeper: how much of the log stays. What is in the state and on its disk need not be there any more (rule
-// 7), but a node that was away for a while is best served with the entries that it missed: so the newest ones
-// stay, and more of them while somebody is catching up. Passive. Owned by: the core loop. Core thread alone.
+// LogCompactor decides how far the log is compacted. An entry may be deleted once its effects are synced to
+// the state file (rule 7). However, a node that was briefly offline catches up best from the log, so the
+// newest entries are kept, and more of them while a member is catching up.
+//
+// Passive. Used only by the core loop, on the network thread.
 #pragma once
 
 #include <cstdint>
@@ -13,25 +15,27 @@
 
 namespace parley::node {
 
+// The log normally keeps its newest `keep_bytes`, but no more than `keep_entries` entries.
 struct LogRetention {
   std::uint64_t keep_bytes = 160ULL * 1024 * 1024;
   std::uint64_t keep_entries = 1'000'000;
-  // While a live member is behind, or gets a snapshot that these entries follow.
+  // The log may grow to this size while a reachable member lags or is receiving a snapshot.
   std::uint64_t most_bytes = 384ULL * 1024 * 1024;
 };
 
 class LogKeeper {
  public:
-  // The last entry before the newest segments of so many bytes.
+  // Returns the highest index up to which the log can be compacted while keeping its newest `size_bytes`.
   using LastBeforeNewest = std::function<raft::Index(std::uint64_t size_bytes)>;
 
   explicit LogKeeper(LogRetention retention) : usual_(retention), retention_(retention) {}
 
-  // Of this node's disks.
+  // Sets the free space level of this node's disks. The log keeps less when space is low.
   void room_is(Space room);
 
-  // Up to where the log may go now; nothing: too little to be worth it. `synced`: what the state has on its
-  // disk. `given`: a snapshot for others, which the log must follow.
+  // Returns the index up to which the log should be compacted now, or nullopt if too little would be gained.
+  // `synced` is the last position that is synced to the state file. `snapshot` describes an outgoing
+  // snapshot, whose following entries should be kept.
   [[nodiscard]] std::optional<raft::Index> decide(const raft::Core& core, raft::Index synced,
                                                   const std::optional<SnapshotGiver::Hold>& given,
                                                   const LastBeforeNewest& last_before_newest) const;

@@ -31,8 +31,8 @@ Survival survival_of(const OpenedFolder& folder) {
   return survival;
 }
 
-// The state as it is, and then all that the log has: what of it was committed is not known any more, and what
-// was acknowledged is among it.
+// Copies the state and applies the rest of the log to the copy. It is no longer known which of these entries
+// were committed, but any of them may have been acknowledged to a client, so all are applied.
 Done copy_state(OpenedFolder& folder, const chat::StateOptions& to) {
   chat::StateResult<void> begun = folder.state->begin_copy(to.path);
   while (begun && folder.state->is_copying()) {
@@ -73,9 +73,11 @@ std::expected<void, std::string> go_on_alone(wal::FileSystem& files, const Survi
   }
   const auto names = files.list(options.data_folder);
   if (!names || std::ranges::find(*names, "log") == names->end()) {
-    return std::unexpected(options.data_folder + " holds no node's data");  // opening it would make some
+    // Opening the folder would create an empty log.
+    return std::unexpected(options.data_folder + " holds no node's data");
   }
-  // It was to be emptied, since the others had more. Now it is the best that there is.
+  // The folder was marked to be wiped because other nodes had newer data. Now it is the best copy that is
+  // left, so cancel the wipe.
   if (std::ranges::find(*names, kBeginAnewFile) != names->end()) {
     if (auto removed = files.remove(options.data_folder + "/" + kBeginAnewFile); !removed) {
       return std::unexpected(removed.error().describe());

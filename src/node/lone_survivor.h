@@ -1,6 +1,6 @@
-// LoneSurvivor: one node that is left of a cluster whose majority is gone for good becomes a cluster of its
-// own (docs/protocol.md, rule 15). The old cluster's other nodes, should they come back, are of another one.
-// Owned by: whoever calls it. Nothing else may work on the folder.
+// Implements `parleyd --recover-alone`, which turns one surviving node into a new cluster after the majority
+// is permanently lost (docs/protocol.md, rule 15). The new cluster has a new id, so it rejects the old
+// members if they return. No other thread or process may use the data folder meanwhile.
 #pragma once
 
 #include <cstdint>
@@ -16,22 +16,23 @@
 
 namespace parley::node {
 
-// What this node has, and what it knows that others had.
+// Describes what the recovery keeps, and what it is known to lose.
 struct Survival {
-  raft::Index end;                          // of its log; all of it is kept
-  std::int64_t written_at_unix_ms = 0;      // the last of it
-  raft::Configuration members;              // of the old cluster
-  std::vector<raft::StoredPlace> had_more;  // what is between is lost for sure
+  raft::Index end;                      // The last entry of this node's log. The whole log is kept.
+  std::int64_t written_at_unix_ms = 0;  // The wall time of the newest command.
+  raft::Configuration members;          // The old cluster's configuration.
+  // Members known to have stored entries beyond `last_index`. Those entries are lost.
+  std::vector<raft::StoredPlace> had_more;
 };
 
 struct SurvivorOptions {
   std::string data_folder;
   base::NodeId id;
-  std::string sqlite_vfs{};  // empty: the default one
+  std::string sqlite_vfs{};  // Empty selects SQLite's default VFS.
 };
 
-// `tell` is called before anything changes. The error says why nothing has changed, for people. Positions go
-// on 2^32 further, so that none that was given out before means anything else now.
+// Calls `report` before it converts the data. The error is a message for the operator. The new cluster's
+// positions start 2^32 further on, so that no position of the old cluster is reused for something else.
 [[nodiscard]] std::expected<void, std::string> go_on_alone(wal::FileSystem& files,
                                                            const SurvivorOptions& options,
                                                            const std::function<void(const Survival&)>& tell);

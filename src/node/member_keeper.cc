@@ -15,11 +15,15 @@ namespace parley::node {
 namespace {
 
 constexpr std::size_t kMostNewcomers = 16;
-constexpr std::size_t kMostKnown = 64;  // without state, any id can say Hello
+// A bound is needed because a node with an empty log can send a Hello under any id.
+constexpr std::size_t kMostKnown = 64;
 constexpr std::size_t kMostOrders = 16;
-constexpr std::chrono::seconds kForgotten{15};          // whoever waits says Hello again and again
-constexpr std::chrono::seconds kStillHeardOf{3};        // by those who do not know yet that it was removed
-constexpr std::chrono::minutes kStrangerForgotten{10};  // one that is connected says Hello but once
+constexpr std::chrono::seconds kForgotten{15};  // A node that still wants to join keeps repeating its Hello.
+// Hellos with a removed id are ignored for this long, because peers that do not know of the removal yet may
+// still forward them.
+constexpr std::chrono::seconds kStillHeardOf{3};
+// This is long because a connected node sends its Hello only once.
+constexpr std::chrono::minutes kStrangerForgotten{10};
 constexpr std::chrono::milliseconds kToldEvery{500};
 
 OrderRefusal refusal_of(raft::StewardError error) {
@@ -58,7 +62,7 @@ OrderRefusal refusal_of(raft::StewardError error) {
   return OrderRefusal::not_leader;
 }
 
-// Passes by itself within moments: the order waits.
+// Returns true for errors that clear up within moments, so that the operation should wait instead of failing.
 bool may_pass(raft::StewardError error) {
   return error == raft::StewardError::change_under_way || error == raft::StewardError::cannot_commit;
 }
@@ -68,7 +72,7 @@ bool has_id(const raft::Configuration& configuration, base::NodeId id) {
                              [id](const raft::Member& member) { return member.id == id; });
 }
 
-// "nodes 1, 2, 3 vote", "node 4 learns".
+// Returns text such as "nodes 1, 2, 3 vote" or "node 4 learns".
 std::string what_they_do(const std::vector<raft::Member>& members, std::string_view verb) {
   std::vector<std::uint32_t> ids;
   for (const raft::Member& member : members) {
@@ -85,8 +89,10 @@ MemberKeeper::MemberKeeper(RaftLog& log, Send send, std::uint32_t priority, raft
   candidacies_[log_.core().config().self.id] = {.priority = priority};
 }
 
-// What was said of a life that is over still comes from others. It may have taken the place of the one that
-// lives: that one says so itself, and has no data that could be wrong.
+// Returns true if the Hello is from a former member and must be ignored. Peers can still forward the Hello of
+// an incarnation that no longer runs, and such a stale Hello may even have replaced the running incarnation.
+// So a former member may rejoin in one case: it sends the Hello itself, its id is still in the configuration,
+// and its log is empty, so that it has no data that could be wrong.
 bool MemberKeeper::is_barred(const Hello& hello, HeardFrom whom) const {
   return left_.contains(hello.self) && (whom == HeardFrom::another || hello.has_state() ||
                                         !has_id(log_.core().configuration(), hello.self.id));
@@ -98,7 +104,7 @@ void MemberKeeper::heard(const Hello& hello, bool is_announced, HeardFrom whom, 
     return;
   }
   const base::NodeId id = hello.self.id;
-  // Also before this node knows who is a member: most say Hello but once.
+  // The Hello is kept even if this node does not know the members yet, because most peers send it only once.
   if (members_said_.contains(id) || members_said_.size() < kMostKnown) {
     candidacies_[id].priority = hello.priority;
     members_said_[id] = hello;
@@ -142,15 +148,17 @@ void MemberKeeper::heard_stranger(const raft::Member& member, SteadyTime now) {
   }
 }
 
-// The leader knows all that is committed, and so who is a member; another node's log may only be behind.
+// Only an established leader with no change in progress knows for certain who the members are. Any other
+// node's log may be out of date.
 bool MemberKeeper::knows_members() const {
   const raft::Status status = log_.core().status();
   return status.role == raft::Role::leader && status.lease_holds && status.term_has_commit &&
          !status.change_under_way;
 }
 
-// A stranger may be another life of a member. If that one is gone for good, as its disk is, this one was
-// taken in its place, and the log lost it again.
+// A non-member may be another incarnation of a member with the same id. It is contacted only while that
+// member is unreachable. The member's disk may then be gone for good, and the non-member may be its
+// replacement, whose configuration entry was lost in a change of leader.
 bool MemberKeeper::has_live_member(base::NodeId id) const {
   const raft::Status status = log_.core().status();
   return std::ranges::any_of(status.peers, [id](const raft::PeerStatus& peer) {
@@ -158,6 +166,8 @@ bool MemberKeeper::has_live_member(base::NodeId id) const {
   });
 }
 
+// Asks each non-member for its last committed entry. on_removal_message() decides from the answer whether the
+// node was removed.
 void MemberKeeper::ask_strangers(SteadyTime now) {
   const raft::Configuration& members = log_.core().configuration();
   std::erase_if(strangers_, [&](const auto& item) {
@@ -170,14 +180,14 @@ void MemberKeeper::ask_strangers(SteadyTime now) {
   for (auto& [id, stranger] : strangers_) {
     if (now - stranger.told_at >= kToldEvery && !has_live_member(id)) {
       stranger.told_at = now;
-      // Without a link yet it is asked the next time.
+      // If there is no link yet, a later tick sends the question again.
       [[maybe_unused]] const bool sent = send_(id, Removal{.word = Removal::Word::what_have_you});
     }
   }
 }
 
-// What is left of its log counts for nothing from here on: it votes no more, and comes back as another
-// member.
+// Handles a member's report that its log was rolled back. The rest of its log can no longer be trusted. The
+// member is first demoted to a learner, and then allowed to wipe its data and rejoin as a new incarnation.
 void MemberKeeper::heard_of_loss(const raft::Member& from, SteadyTime now) {
   if (!knows_members()) {
     return;
@@ -188,12 +198,12 @@ void MemberKeeper::heard_of_loss(const raft::Member& from, SteadyTime now) {
   }
   const auto answer = steward_.replace(log_.core(), from.id);
   if (!answer) {
-    return;  // too few would be left, or it was heard a moment ago: it asks again
+    return;  // Too few voters would remain, or the member still counts as active. It will repeat its report.
   }
   if (*answer) {
     carry_out(**answer);
   } else {
-    // Lost, it is asked for again.
+    // If this message is lost, the member repeats its report.
     [[maybe_unused]] const bool sent = send_(from.id, Removal{.word = Removal::Word::begin_anew});
   }
 }
@@ -210,7 +220,8 @@ Standing MemberKeeper::on_removal(const raft::Member& from, const Removal& said,
       break;
     case Removal::Word::i_have:
     case Removal::Word::i_was_never_in:
-      // What is compacted was committed here, and is not compared any more.
+      // The leader can confirm a removal only if its own log has the sender's last committed entry. An entry
+      // before the compaction point is known to be committed, and its term is not compared.
       if (!knows_members() || raft::is_member(core.configuration(), from) ||
           (said.last >= core.compaction().index && core.term_at(said.last) != said.term)) {
         return Standing::unchanged;
@@ -232,7 +243,7 @@ Standing MemberKeeper::on_removal(const raft::Member& from, const Removal& said,
     case Removal::Word::you_were_removed:
       return said.last == own.last && said.term == own.term ? Standing::removed : Standing::unchanged;
   }
-  // Lost, it is asked again.
+  // If this message is lost, the leader asks again.
   [[maybe_unused]] const bool sent = send_(from.id, answer);
   return Standing::unchanged;
 }
@@ -249,7 +260,7 @@ void MemberKeeper::note_who_left(SteadyTime now) {
       left_.insert(member);
       if (!has_id(committed, member.id)) {
         removed_at_[member.id] = now;
-        newcomers_.erase(member.id);  // a life before this one, which nobody has forgotten yet
+        newcomers_.erase(member.id);  // Drops any pending join request of an earlier incarnation.
       }
     }
   }
@@ -260,7 +271,7 @@ void MemberKeeper::note_who_left(SteadyTime now) {
   committed_ = committed;
 }
 
-// Two configurations at once are on the way from the one to the other.
+// Logs each new configuration. A joint configuration is skipped, because it is only a transition.
 void MemberKeeper::tell_members() {
   const raft::Configuration& members = log_.core().configuration();
   if (members == told_ || !members.outgoing_voters.empty() || members.voters.empty()) {
@@ -271,12 +282,14 @@ void MemberKeeper::tell_members() {
                members.learners.empty() ? "" : "; " + what_they_do(members.learners, "learn"));
 }
 
-// It has neither log nor state, and waits for whoever leads to bring them.
+// On the leader, adds each node that asks to join as a learner, which then receives the log or a snapshot.
+// Any other node forwards the requests to the leader.
 void MemberKeeper::take_in(SteadyTime now) {
   std::erase_if(newcomers_, [&](const auto& item) {
     const Newcomer& newcomer = item.second;
-    // One that is a member by now is connected, and does not say it again; the next leader asks where it is.
-    // One that was removed does not want to join.
+    // A node that has become a member is kept, because it does not repeat its Hello and the next leader will
+    // need its address. A non-member is dropped if its request has expired, or if it has data, which means
+    // that it was removed and is not asking to join.
     return is_barred(newcomer.hello, newcomer.whom) ||
            ((newcomer.hello.has_state() || now - newcomer.heard_at >= kForgotten) &&
             !raft::is_member(log_.core().configuration(), newcomer.hello.self));
@@ -298,12 +311,12 @@ void MemberKeeper::take_in(SteadyTime now) {
 
 void MemberKeeper::tell(Newcomer& newcomer, SteadyTime now) {
   const auto leader = log_.core().leader();
-  // A release that does not know the message would end the connection.
+  // A leader of an older release would close the connection on receiving this unknown message.
   if (!leader || now - newcomer.told_at < kToldEvery || members_said_[leader->id].peer_protocol == 0) {
     return;
   }
   newcomer.told_at = now;
-  // Lost, it is told again.
+  // If this message is lost, a later tick sends it again.
   [[maybe_unused]] const bool sent = send_(leader->id, JoinRequest{newcomer.hello});
 }
 
@@ -318,7 +331,8 @@ void MemberKeeper::look_at_fitness() {
   }
 }
 
-// A log is compacted only once all know how.
+// Returns true if every member's release can read the list of removed members in a configuration. A compacted
+// log proves this, because compaction starts only after all members have been upgraded.
 bool MemberKeeper::can_all_read_who_left(const raft::Configuration& members) const {
   return log_.core().compaction().index > raft::Index(1) ||
          std::ranges::all_of(raft::all_members(members), [this](const raft::Member& member) {
@@ -364,7 +378,7 @@ void MemberKeeper::tick(SteadyTime now) {
   tell_members();
 }
 
-// ---- orders ----
+// ---- Admin operations ----
 
 void MemberKeeper::begins_to_lead() {
   for (auto& [id, candidacy] : candidacies_) {
@@ -432,14 +446,16 @@ raft::StewardAnswer MemberKeeper::ask_steward(const ClusterOrder& order) const {
   if (const auto* transfer = std::get_if<TransferLeadership>(&order)) {
     return steward_.transfer(core, candidacies_, transfer->to);
   }
-  // Who was invited says Hello, and is taken in like any other.
+  // The node to be added must first send a Hello. Until then, the transient error keeps the operation
+  // waiting.
   const auto newcomer = newcomers_.find(std::get<AddNode>(order).id);
   return newcomer == newcomers_.end()
              ? std::unexpected(raft::StewardRefusal{raft::StewardError::change_under_way})
              : steward_.add(core, newcomer->second.hello.self);
 }
 
-// It asked by itself, and was quicker than its order.
+// Returns true if the node to be added has already joined through its own request, before the operation could
+// add it.
 bool MemberKeeper::is_taken_in(const ClusterOrder& order) const {
   const auto* add = std::get_if<AddNode>(&order);
   const auto newcomer = add == nullptr ? newcomers_.end() : newcomers_.find(add->id);
@@ -466,7 +482,7 @@ std::optional<OrderOutcome> MemberKeeper::begin(Ordered& ordered) {
                : std::optional<OrderOutcome>(
                      OrderRefused{.why = refusal_of(answer.error().why), .nodes = answer.error().nodes});
   }
-  if (!*answer) {  // it is so already
+  if (!*answer) {  // The cluster is already as requested.
     return std::holds_alternative<TransferLeadership>(ordered.what.order)
                ? OrderOutcome(LeaderChanged{.leader = core.config().self.id, .term = core.term().value()})
                : OrderOutcome(MembersChanged{core.commit_index()});

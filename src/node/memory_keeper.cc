@@ -7,9 +7,10 @@
 namespace parley::node {
 namespace {
 
-constexpr std::chrono::seconds kRememberEvery{1};  // it costs an idle node a write
+// Limited, because persisting the positions costs an idle node an extra write.
+constexpr std::chrono::seconds kRememberEvery{1};
 
-// Who asks for a vote says where its log ends.
+// The last log index that a vote or pre-vote request claims, and the response that would reject the request.
 struct Claim {
   raft::Index last;
   raft::MessageBody refusal;
@@ -25,7 +26,8 @@ std::optional<Claim> claim_of(const raft::MessageBody& body) {
   return std::nullopt;
 }
 
-// Whoever campaigns takes it on to those that it asks next.
+// Vote responses carry the durable positions too, so that a candidate passes them on to the nodes that it
+// asks next.
 bool is_answer_to_claim(const raft::MessageBody& body) {
   return std::holds_alternative<raft::PreVoteResponse>(body) ||
          std::holds_alternative<raft::VoteResponse>(body);
@@ -50,7 +52,8 @@ bool MemoryKeeper::attach(RaftMessage& message) {
     return false;
   }
   const raft::MessageBody& body = message.message.body;
-  // Reads have more heartbeats than one a tick.
+  // Read barriers cause extra heartbeats, so only the first heartbeat to each peer in a tick carries the
+  // positions.
   if (claim_of(body) || is_answer_to_claim(body) ||
       (std::holds_alternative<raft::HeartbeatRequest>(body) && told_.insert(message.message.to.id).second)) {
     message.stored = places_.all();

@@ -1,7 +1,13 @@
-// MemoryKeeper: what every member had on its disk, as all tell each other (docs/protocol.md, rule 14). Kept
-// in the log, so that it outlives a start. A node that finds that it has lost what it had acknowledged
-// neither says nor hears anything of the log any more: it waits for a leader that can do without it, and
-// begins anew. Owned by: the core loop. Core thread alone.
+// RollbackDetector finds out that a node has lost log entries that it had acknowledged, for example because
+// its disk was restored from an old copy (docs/protocol.md, rule 14). Such a node must not vote, or it could
+// help to elect a leader that lacks committed entries.
+//
+// Nodes exchange the position up to which each member's log was durable, and record these positions in their
+// own logs so that they survive a restart. A node whose log ends before its recorded position stops sending
+// and receiving Raft messages. Once the leader no longer depends on it, it wipes its data and rejoins as a
+// new incarnation.
+//
+// Passive. Used only by the core loop, on the network thread.
 #pragma once
 
 #include <functional>
@@ -18,7 +24,7 @@ namespace parley::node {
 
 class MemoryKeeper {
  public:
-  // To the log on disk, with its next batch. False: not now.
+  // Queues the positions to be written with the log's next batch. Returns false if the queue is full.
   using Remember = std::function<bool(const std::vector<raft::StoredPlace>& places)>;
 
   MemoryKeeper(const RaftLog& log, const std::vector<raft::StoredPlace>& remembered, Remember remember)
@@ -27,16 +33,18 @@ class MemoryKeeper {
         remembered_(remembered),
         remember_(std::move(remember)) {}
 
-  // With each of the core's ticks.
+  // Must be called on each of Raft's ticks.
   void tick(SteadyTime now);
 
-  // What goes with a message of the core. False: this node has lost some, and does not send it.
+  // Adds the known durable positions to an outgoing message, if its type carries them. Returns false if this
+  // node's log was rolled back, in which case the message must not be sent.
   [[nodiscard]] bool attach(RaftMessage& message);
-  // For whoever has just been connected with, before anything else.
+  // Returns the message that must be sent first on each new link.
   [[nodiscard]] PeersStored news() const { return {places_.all()}; }
   void hear(const PeersStored& news);
-  // Before the core sees it. False: it must not, since one of the two nodes has lost some; `refusal` is then
-  // the answer, if there is one.
+  // The result of checking an incoming message before Raft sees it. `may_pass` is false if this node's log
+  // was rolled back, or if the message asks for a vote for a node whose log was. In the second case,
+  // `rejection` is the response to send.
   struct Verdict {
     bool may_pass = true;
     std::optional<raft::Message> refusal{};
@@ -44,7 +52,7 @@ class MemoryKeeper {
   [[nodiscard]] Verdict hear(const RaftMessage& message);
 
   [[nodiscard]] bool has_lost() const { return has_lost_; }
-  // Where this member's log was, as far as this node knows.
+  // Returns the index up to which this node knows that the log of `member` was durable.
   [[nodiscard]] raft::Index knows_of(const raft::Member& member) const { return places_.index_of(member); }
 
  private:
@@ -52,10 +60,10 @@ class MemoryKeeper {
 
   const RaftLog& log_;
   raft::StoredPlaces places_;
-  std::vector<raft::StoredPlace> remembered_;  // by the log on disk
+  std::vector<raft::StoredPlace> remembered_;  // The positions that were last passed to `persist_`.
   Remember remember_;
   SteadyTime next_remembering_{};
-  std::set<base::NodeId> told_;  // since the last tick
+  std::set<base::NodeId> told_;  // Peers that have received the positions in a heartbeat since the last tick.
   bool has_lost_ = false;
 };
 

@@ -16,12 +16,13 @@
 namespace parley::node {
 namespace {
 
-constexpr std::uint64_t kSmallestPartForWal = 64;  // of the disk, for what its state has yet to move
+// SQLite's WAL is checkpointed at the latest when it fills 1/64 of the disk.
+constexpr std::uint64_t kSmallestPartForWal = 64;
 
-// Never used, never deleted.
+// Describes a state file to be renamed, so that it is kept but never used again.
 struct Aside {
   std::string state_file;
-  const char* suffix;  // of the name that it is kept under
+  const char* suffix;  // Appended to the file's name, followed by a number.
   const char* why;
 };
 
@@ -56,7 +57,7 @@ std::expected<void, std::string> set_state_aside(wal::FileSystem& files, const s
   return {};
 }
 
-// Of a process that ended while it gave or took a snapshot.
+// Deletes the files that an earlier process run left behind when it ended during a snapshot transfer.
 wal::DiskResult<void> remove_left_over(wal::FileSystem& files, const std::string& path,
                                        const std::string& live_state) {
   const auto names = files.list(path);
@@ -117,14 +118,14 @@ FolderOwner owner_of(const wal::Recovered& recovered, const std::optional<raft::
           .was_founded_alone = founding && founding->configuration.voters.size() == 1};
 }
 
-// A start before the founding has made it, and nothing was applied since.
+// Returns true if the state has applied no entry. A start before the bootstrap creates such a file.
 bool is_unused(const chat::StateOptions& options) {
   const auto opened = chat::StateMachine::open(options);
   return opened && (*opened)->applied().is_none();
 }
 
-// A log that was lost takes its state with it: the entries that follow will be another history's. Only the
-// log knew which of the files was the live one: each is kept.
+// A state must not be used after its log was lost, because the entries of the new log may belong to a
+// different history. Only the log recorded which state file was current, so all of them are kept.
 std::expected<void, std::string> set_states_of_lost_log_aside(wal::FileSystem& files, const std::string& path,
                                                               chat::StateOptions state) {
   const auto names = files.list(path);
@@ -158,7 +159,8 @@ chat::StateResult<std::unique_ptr<chat::StateMachine>> open_state_of_this_log(wa
                                                                               const std::string& state_file,
                                                                               const OpenedFolder& folder) {
   auto opened = chat::StateMachine::open(folder.state_options);
-  // What the log or another node makes again is right. Without either, a damaged one is all that there is.
+  // A damaged state is moved aside only if it can be rebuilt from the complete log or from a peer's snapshot.
+  // Otherwise it is the only copy of the data, and stays in place.
   const bool can_be_made_again = folder.recovered.log.compaction.index.is_none() || has_others(folder);
   if (!opened && (opened.error().is_given_up || (opened.error().is_damaged && can_be_made_again))) {
     spdlog::warn("{}/{}: {}; kept as {}", path, state_file, opened.error().what, kGivenUpFile);
@@ -172,7 +174,7 @@ chat::StateResult<std::unique_ptr<chat::StateMachine>> open_state_of_this_log(wa
                              folder.cluster_id())) {
     return opened;
   }
-  opened->reset();  // an open database is never renamed
+  opened->reset();  // An open database must never be renamed.
   if (auto done = set_state_aside(files, path,
                                   {.state_file = state_file,
                                    .suffix = "of-another-cluster",
@@ -184,8 +186,8 @@ chat::StateResult<std::unique_ptr<chat::StateMachine>> open_state_of_this_log(wa
   return chat::StateMachine::open(folder.state_options);
 }
 
-// Rule 16: whatever is wrong with the state, the node can still store, vote and forward. Another cluster's is
-// moved aside, and this one's made again from the log.
+// An unusable state does not prevent the start, because the node can still store entries, vote and forward
+// calls (rule 16). A state of another cluster is moved aside, and a new state is rebuilt from the log.
 void open_state(OpenedFolder& folder, wal::FileSystem& files, const std::string& path,
                 const std::string& state_file) {
   auto opened = open_state_of_this_log(files, path, state_file, folder);
@@ -210,10 +212,11 @@ wal::DiskResult<void> note(wal::FileSystem& files, const std::string& path, cons
   return files.sync_folder(path);
 }
 
-// The log goes first, and the note last: whatever power does, nothing of it is used again.
+// Deletes the log first and the state second, and replaces the wipe marker last. After a power failure at any
+// point, the next start therefore repeats the wipe and uses none of the old data.
 wal::DiskResult<void> empty_folder(wal::FileSystem& files, const std::string& path) {
   const std::string log = path + "/log";
-  const auto lock = files.lock_folder(log);  // the process that has left the note may not have ended yet
+  const auto lock = files.lock_folder(log);  // The process that wrote the marker may still be running.
   if (!lock) {
     return std::unexpected(lock.error());
   }

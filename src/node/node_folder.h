@@ -1,5 +1,6 @@
-// NodeFolder: what a node finds in its data folder at start: the log, and the state that goes with it.
-// Owned by: the replica. Used once, before its threads run.
+// Opens a node's data folder at startup: recovers the log, and opens the state that belongs to it.
+// open_data_folder() runs once, before the node's threads start. The other functions manage the marker files
+// through which a running node leaves instructions for its next start.
 #pragma once
 
 #include <expected>
@@ -17,36 +18,43 @@ namespace parley::node {
 struct OpenedFolder {
   wal::Log log;
   wal::Recovered recovered;
-  bool only_joins = false;                 // it was emptied, and belongs to a cluster: it founds none
-  std::optional<raft::Founding> founding;  // entry 1, if the log has it
-  std::string state_file;                  // as the log names it; empty: the one that it began with
+  // The folder was wiped after a rollback. The node must rejoin its cluster, and never bootstrap a new one.
+  bool only_joins = false;
+  std::optional<raft::Founding> founding;  // Entry 1. Empty if the log is empty.
+  std::string state_file;  // The file name recorded in the log. Empty means kInitialStateFile.
   chat::StateOptions state_options;
-  std::unique_ptr<chat::StateMachine> state;  // none: it cannot be used (rule 16)
+  std::unique_ptr<chat::StateMachine> state;  // Null if the state is unusable (rule 16).
   std::string why_no_state;
-  chat::Stamp last_stamp;  // the newest in the log
+  chat::Stamp last_stamp;  // The newest timestamp in the log or the state.
   base::Position applied_at_start;
 
   [[nodiscard]] base::ClusterId cluster_id() const {
     return founding ? founding->cluster_id : base::ClusterId{};
   }
-  // What the state has when the node starts.
+  // The state's applied position at startup. If the state is unusable, this is the log's compaction point.
   [[nodiscard]] base::Position applied() const { return applied_at_start; }
 };
 
-// Makes the folder if it is missing. The error says why the node cannot start, for people. A state that
-// belongs to a log that was lost, or to another cluster, is moved aside, never used (rule 2). Whose folder is
-// refused: folder_refusals.h. `state`: its path is found here.
+// Opens the data folder at `path`, and creates it if it is missing. The error is a message for the operator
+// that explains why the node cannot start. node/folder_refusals.h has the checks for a folder of the wrong
+// node.
+//
+// A state that belongs to a lost log or to another cluster is moved aside and never used (rule 2). This
+// function fills in `state.path` itself.
 [[nodiscard]] std::expected<OpenedFolder, std::string> open_folder(wal::FileSystem& files,
                                                                    const std::string& path,
                                                                    wal::Options log_options,
                                                                    chat::StateOptions state,
                                                                    const StartedAs& started);
 
-// This node is no member of its cluster any more: open_folder refuses from now on, and says so.
+// Records that this node was removed from its cluster. From then on, open_data_folder() fails with a message
+// that says so.
 [[nodiscard]] wal::DiskResult<void> note_removal(wal::FileSystem& files, const std::string& path);
-// `only_joins` is over: it has the cluster's first entry.
+// Records that a wiped node has rejoined its cluster and stored entry 1, so that `must_join` no longer
+// applies.
 [[nodiscard]] wal::DiskResult<void> note_joined(wal::FileSystem& files, const std::string& path);
-// The others have all that this node had, and more: open_folder empties the folder first.
+// Makes the next open_data_folder() delete the log and the state first. Used when this node's log was rolled
+// back, and the other nodes have all of its data.
 [[nodiscard]] wal::DiskResult<void> note_new_beginning(wal::FileSystem& files, const std::string& path);
 
 }  // namespace parley::node

@@ -12,7 +12,8 @@ namespace {
 
 constexpr std::uint64_t kFurtherOn = 1ULL << 32U;
 
-// Completes `point` by what the state says.
+// Gives the state the new cluster id in `point`, and advances its position by 2^32. Fills in the index and
+// the state seed of `point`.
 chat::StateResult<void> move_state_on(const chat::StateOptions& options, raft::CompactionPoint& point) {
   auto state = chat::StateMachine::open(options);
   if (!state) {
@@ -27,7 +28,7 @@ chat::StateResult<void> move_state_on(const chat::StateOptions& options, raft::C
   if (!changed) {
     return changed;
   }
-  // Opened once more, a state is whole in its file, and that is synced.
+  // Reopening the state checkpoints SQLite's WAL into the state file and syncs it.
   state->reset();
   const auto again = chat::StateMachine::open(options);
   if (!again || (*again)->checkpointed() != point.index) {
@@ -47,7 +48,8 @@ chat::StateOptions next_state(const OpenedFolder& folder, const std::string& pat
 
 std::expected<void, std::string> become_own_cluster(wal::FileSystem& files, OpenedFolder& folder,
                                                     const std::string& path, base::NodeId id) {
-  // After every term in which this node is remembered to have had more: that was another cluster.
+  // The new term must be higher than every term in the old cluster's durable positions. Otherwise rollback
+  // detection could conclude that this node has lost entries.
   raft::Term term = folder.recovered.log.hard_state.term;
   for (const raft::StoredPlace& place : folder.recovered.peers_stored) {
     term = std::max(term, place.term);
@@ -66,7 +68,7 @@ std::expected<void, std::string> become_own_cluster(wal::FileSystem& files, Open
   if (auto synced = unclaimed ? files.sync_folder(path) : unclaimed; !synced) {
     return std::unexpected(synced.error().describe());
   }
-  // With this record it is another cluster, and not before.
+  // This record switches the folder to the new cluster atomically.
   const raft::StorageBatch batch{
       .number = 1, .hard_state = raft::HardState{.term = point.term}, .installed = point};
   if (auto stored = folder.log.append(batch); !stored) {

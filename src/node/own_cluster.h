@@ -1,5 +1,5 @@
-// The last step of a survivor and of a restore (docs/protocol.md, rule 15). Private to node. Owned by:
-// nobody. Nothing else may work on the folder.
+// The last step of both `--recover-alone` and `--restore`: turning a data folder into a new cluster of one
+// node (docs/protocol.md, rule 15). No other thread or process may use the folder meanwhile.
 #pragma once
 
 #include <expected>
@@ -9,11 +9,12 @@
 
 namespace parley::node {
 
-// A new file for a state in the folder, which no start uses unless the log names it.
+// Returns the options for the next state file in the folder. A node ignores that file until its log refers to
+// it.
 [[nodiscard]] chat::StateOptions next_state(const OpenedFolder& folder, const std::string& path);
 
-// The folder becomes that of a new cluster of this node alone, with what is in next_state(): whole, and
-// closed.
+// Makes the folder a new cluster whose only member is this node. The cluster's state is the file given by
+// next_state_options(), which must be complete and closed.
 [[nodiscard]] std::expected<void, std::string> become_own_cluster(wal::FileSystem& files,
                                                                   OpenedFolder& folder,
                                                                   const std::string& path, base::NodeId id);

@@ -4,13 +4,13 @@ namespace parley::node {
 namespace {
 
 constexpr std::size_t kMostBefore = 64;
-constexpr std::size_t kMostMembers = 64;  // of all lives that were met
+constexpr std::size_t kMostMembers = 64;  // Each incarnation counts as a separate member.
 
 }  // namespace
 
 void Processes::link_up(const Speaker& to) {
   if (to.process == 0) {
-    return;  // a release that does not say it
+    return;  // The peer runs an older release, which sends no process id.
   }
   if (known_.size() >= kMostMembers && !known_.contains(to.member)) {
     std::erase_if(known_, [](const auto& known) { return !known.second.is_linked; });

@@ -1,8 +1,12 @@
-// Processes: which process speaks for each member (docs/protocol.md, rule 14). Somebody who copies a folder,
-// or a whole machine, may have two that both are the same member in the same life, and could vote twice. The
-// one that this node's own link leads to counts; one that was followed by another never counts again. A
-// process that begins anew on its own folder follows the one before it. Passive. Owned by: the admission,
-// which guards it.
+// DuplicateProcessGuard ensures that only one process acts as each member (docs/protocol.md, rule 14). If an
+// operator copies a data folder or a whole machine, two processes can have the same node id and incarnation,
+// and could vote twice.
+//
+// Each process run has a random id. The guard accepts the process that this node's own link is connected to.
+// Once that link connects to a different process, as it does after a normal restart, the earlier process is
+// never accepted again.
+//
+// Not thread-safe. Admission owns it and protects it with a mutex.
 #pragma once
 
 #include <cstdint>
@@ -18,14 +22,16 @@ class Processes {
   void link_up(const Speaker& to);
   void link_down(const raft::Member& to);
 
-  // False: another process is this member.
+  // Returns false if a different process acts as this member.
   [[nodiscard]] bool may_speak(const Speaker& who) const;
 
  private:
   struct Known {
     std::uint64_t newest = 0;
     bool is_linked = false;
-    std::set<std::uint64_t> before;  // bounded: the oldest numbers mean nothing, any may go
+    // Ids of replaced processes. The ids are random and do not show their age, so an arbitrary one is dropped
+    // when the set is full.
+    std::set<std::uint64_t> before;
   };
   std::map<raft::Member, Known> known_;
 };

@@ -3,7 +3,7 @@
 // A pass rewrites each shard that had a deletion, however many deletions that shard had. The pause after a
 // pass lets further deletions accumulate. The pause is proportional to the time that the pass took, so a
 // small index is purged at once, and its upper limit bounds how long deleted words stay on disk
-// (docs/rooms.md). Owned by the Searcher and used on its thread.
+// (docs/rooms.md). Used only on the search thread.
 #pragma once
 
 #include <algorithm>

@@ -12,7 +12,8 @@ namespace parley::node {
 namespace {
 
 constexpr std::size_t kReadsPerSnapshot = 32;
-// No reader holds a snapshot for more than 1 s; a single query is far shorter.
+// No further read starts in a read snapshot of this age. A single query is short, so this keeps every read
+// snapshot under 1 s.
 constexpr std::chrono::milliseconds kSnapshotTime{200};
 
 }  // namespace
@@ -49,7 +50,8 @@ void ReaderPool::expect_cluster(const base::ClusterId& cluster_id) {
   cluster_id_ = cluster_id;
 }
 
-// While the state is broken the file is whatever somebody has put there.
+// The file must be checked because, while the state is unusable, an operator may have replaced it with any
+// other file.
 chat::StateResult<std::unique_ptr<chat::Reader>> ReaderPool::open() const {
   auto opened = chat::Reader::open(file_.options());
   if (!opened) {
@@ -75,7 +77,8 @@ bool ReaderPool::is_foreign(const chat::Reader& reader) const {
 
 std::size_t ReaderPool::serve(chat::Reader& reader, std::vector<PendingRead>& reads, std::size_t first) {
   const auto asked_at = freshness_.asked_at();
-  // Read after it: at least as far as what was learnt then speaks of.
+  // This must be loaded after `asked_at`. The position then covers at least the data to which the age
+  // computed from `asked_at` refers.
   const base::Position was_readable(progress_.committed.load(std::memory_order_acquire));
   if (auto begun = reader.begin(); !begun) {
     fail(reads[first], base::NodeTrouble::state_unreadable,
@@ -141,7 +144,7 @@ void ReaderPool::run() {
                  ? "This node's state file is that of another cluster."
                  : "This node's state is being made again, and is not as far as this read needs.");
       } else {
-        // What it reads is not what is applied: the file was replaced under it.
+        // The connection sees outdated data because the file was replaced after it was opened, so reopen it.
         reader.reset();
       }
     }

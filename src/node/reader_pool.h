@@ -1,5 +1,7 @@
-// ReaderPool: threads with a read-only connection each. Reads that wait together share one snapshot. Owned
-// by: the replica. submit: any thread; callbacks run on the pool's threads.
+// ReaderPool runs reads on a pool of threads, each with its own read-only SQLite connection. Reads that are
+// queued together share one read snapshot.
+//
+// Any thread may call submit(). The reads' callbacks run on the pool's threads.
 #pragma once
 
 #include <atomic>
@@ -24,7 +26,7 @@ namespace parley::node {
 
 class ReaderPool {
  public:
-  // Whether this node's log has this entry. Called on the pool's threads.
+  // Returns true if this node's log has reached the given position. Called on the pool's threads.
   using IsInLog = std::function<bool(base::Position)>;
 
   ReaderPool(const StateFile& file, std::size_t threads, std::size_t capacity_reads,
@@ -33,20 +35,22 @@ class ReaderPool {
   ReaderPool(const ReaderPool&) = delete;
   ReaderPool& operator=(const ReaderPool&) = delete;
 
-  // The state that is readable now is good enough for this read. Full: it is answered RESOURCE_EXHAUSTED at
-  // once.
+  // Queues a read for which the committed state is already recent enough. If the queue is full, the read
+  // fails at once with RESOURCE_EXHAUSTED.
   void submit(PendingRead read);
-  // The log's cluster, once it is known: from then on another's state is not read.
+  // Sets the log's cluster id once it is known. From then on, the pool refuses to read a state of another
+  // cluster.
   void expect_cluster(const base::ClusterId& cluster_id);
-  // Answers what is queued, then ends the threads.
+  // Answers the queued reads, then joins the threads.
   void stop();
 
  private:
   void run();
-  // Not one that has run what this node's log does not have: it would satisfy whatever a read needs.
+  // Opens a connection. Fails if the state is ahead of this node's log, because such a state would wrongly
+  // appear recent enough for every read.
   [[nodiscard]] chat::StateResult<std::unique_ptr<chat::Reader>> open() const;
-  // One snapshot for as many of `reads` as fit into its time, and up to the first that needs a newer one.
-  // Returns where it ended.
+  // Serves reads from one read snapshot, starting at index `first`. Stops at the snapshot's time limit, or at
+  // the first read that needs newer data. Returns the index of the first read that was not served.
   [[nodiscard]] std::size_t serve(chat::Reader& reader, std::vector<PendingRead>& reads, std::size_t first);
   [[nodiscard]] bool is_foreign(const chat::Reader& reader) const;
 
@@ -54,7 +58,7 @@ class ReaderPool {
   const Freshness& freshness_;
   const ApplyProgress& progress_;
   const IsInLog is_in_log_;
-  mutable std::mutex mutex_;  // guards what follows
+  mutable std::mutex mutex_;  // Guards `cluster_id_`.
   base::ClusterId cluster_id_;
   base::BoundedQueue<PendingRead, base::Consumers::several> queue_;
   std::vector<std::jthread> threads_;

@@ -1,4 +1,5 @@
-// Which resuming watches are replayed by one scan that they share, and which apart. Pure. Owned by: nobody.
+// Decides which resuming watches share one scan of the state for their replay, and which are replayed
+// individually.
 #pragma once
 
 #include <cstddef>
@@ -8,11 +9,16 @@
 
 namespace parley::node {
 
-// A scan by id steps over everybody's rows from the farthest cursor to `floor`; a replay apart seeks in the
-// conversations of one account, which is worth `rows_apart` rows. `cursors`, ascending, are where the watches
-// stand. Returns the first of those for which one scan costs no more than each apart; all before it are so
-// far back that they are cheaper apart. Example: 5,000 watches that missed 3,000 messages take SQLite's
-// machine 11.4 million steps apart, and 0.25 million together.
+// A shared scan reads the rows of all accounts, from the oldest cursor among its watches up to `floor`. An
+// individual replay reads only one account's conversations, and is assumed to cost as much as scanning
+// `individual_cost_rows` rows.
+//
+// `cursors` holds the watches' positions in ascending order. Returns the first index from which one shared
+// scan costs no more than replaying those watches individually. The watches before that index are so far
+// behind that individual replays are cheaper.
+//
+// For example, 5,000 watches that missed 3,000 messages take 11.4 million steps of SQLite's virtual machine
+// individually, and 0.25 million in a shared scan.
 [[nodiscard]] std::size_t first_of_scan(std::span<const base::Position> cursors, base::Position floor,
                                         std::size_t rows_apart);
 

@@ -57,7 +57,8 @@ Restored make_data(wal::FileSystem& files, const std::string& backup_file, const
   return done ? contents : std::unexpected(done.error());
 }
 
-// The log makes them a node's data: so it comes last.
+// Moves the restored state and log into the data folder. The log moves last, because its presence marks the
+// restore as complete.
 wal::DiskResult<void> move_data(wal::FileSystem& files, const std::string& from, const std::string& to) {
   auto names = files.list(from);
   if (!names) {
@@ -98,7 +99,7 @@ Restored restore(wal::FileSystem& files, const std::string& backup_file, const s
   if (!lock) {
     return std::unexpected(describe_folder_trouble(data_folder, lock.error()));
   }
-  // What an earlier attempt has left.
+  // Delete the files that an interrupted restore has left behind.
   std::error_code ignored;
   std::filesystem::remove_all(aside + "/data", ignored);
   for (const std::string& name : names) {
@@ -106,7 +107,8 @@ Restored restore(wal::FileSystem& files, const std::string& backup_file, const s
       std::filesystem::remove(data_folder + "/" + name, ignored);
     }
   }
-  // Where they will stay, which may be a disk of their own. Those of a failed attempt are named by nothing.
+  // Blobs are written directly to their final folder, which may be on a separate disk. If the restore fails,
+  // no state refers to them.
   blobs::Store store(files, data_folder);
   auto contents = make_data(files, backup_file, aside + "/data", id, store);
   if (!contents && !has(blobs::kFolder)) {

@@ -1,5 +1,5 @@
-// A backup becomes a new cluster of one node, which others may join (docs/protocol.md, rule 15). Owned by:
-// nobody. Nothing else may work on the folder.
+// Restores a backup as a new cluster of one node, which other nodes can then join (docs/protocol.md, rule
+// 15). No other thread or process may use the data folder meanwhile.
 #pragma once
 
 #include <expected>
@@ -10,8 +10,8 @@
 
 namespace parley::node {
 
-// The error says for people why not. A folder with a node's data is never touched. The file is read once, so
-// it may be a pipe.
+// Fails without changing anything if the folder already holds a node's data. The error is a message for the
+// operator. `backup_file` is read only once, so it may be a pipe.
 [[nodiscard]] std::expected<backup::Contents, std::string> restore(wal::FileSystem& files,
                                                                    const std::string& backup_file,
                                                                    const std::string& data_folder,

@@ -12,8 +12,10 @@ namespace {
 constexpr std::size_t kWaitingSearches = 64;
 constexpr std::chrono::seconds kIndexLook{1};
 constexpr std::chrono::seconds kRestAfterFailure{10};
-constexpr std::chrono::milliseconds kCatchUpTime{700};  // that a search waits for the index
-constexpr std::uint64_t kBusyEntries = 100;             // since the last look
+// The longest time that a search waits for the index to catch up.
+constexpr std::chrono::milliseconds kCatchUpTime{700};
+// The node is busy if it applied more entries than this since the last poll.
+constexpr std::uint64_t kBusyEntries = 100;
 constexpr std::chrono::seconds kPurgeTimeAtStop{1};
 
 }  // namespace
@@ -50,7 +52,7 @@ void Searcher::run(const std::stop_token& stop) {
   std::uint64_t applied_at_look = 0;
   bool has_work = false;
   bool is_busy = false;
-  bool is_missed = false;  // somebody was told that it is incomplete
+  bool is_missed = false;  // A search got incomplete results, so index everything even if the node is busy.
   while (!stop.stop_requested()) {
     for (Search& search : queue_.pop_all_until(has_work || is_purge_due() ? Clock::now() : next_look)) {
       search.deadline = stop.stop_requested() ? Deadline() : search.deadline;
@@ -64,7 +66,7 @@ void Searcher::run(const std::stop_token& stop) {
       is_busy = applied > std::exchange(applied_at_look, applied) + kBusyEntries;
       has_work = progress_.committed != complete_at_ || !index_.has_file();
       if (!has_work) {
-        reader_.reset();  // it would keep a file that was replaced
+        reader_.reset();  // An open connection would keep a replaced state file on the disk.
       }
     }
     if (has_work) {
@@ -94,11 +96,11 @@ void Searcher::purge_step() {
   purge_schedule_.on_step(began, std::chrono::steady_clock::now(), has_more.value_or(false));
   if (!has_more) {
     spdlog::warn("{}", has_more.error().message);
-    complete_at_ = 0;  // the next step opens the index again
+    complete_at_ = 0;  // Forces another indexing step, which reopens the index.
   }
 }
 
-// A stopped node may stay stopped for long, so it does not wait for the schedule.
+// Purges deleted words without waiting for the schedule, because the node may stay stopped for a long time.
 void Searcher::purge_before_stop() {
   const auto until = std::chrono::steady_clock::now() + kPurgeTimeAtStop;
   const auto may_go_on = [&] { return std::chrono::steady_clock::now() < until && ports_.has_space(); };
@@ -134,7 +136,7 @@ base::Result<void> Searcher::begin_snapshot() {
 
 base::Result<Searcher::Progress> Searcher::step(Scope scope) {
   if (!ports_.has_space()) {
-    reader_.reset();  // it would keep a replaced state file on the disk
+    reader_.reset();  // An open connection would keep a replaced state file on the disk.
     return Progress::behind;
   }
   if (const auto begun = begin_snapshot(); !begun) {
@@ -154,7 +156,8 @@ base::Result<Found> Searcher::answer(const Search& search) {
                                          "The search was not answered in time."));
   }
   auto progress = step();
-  progress = progress ? progress : step();  // a damaged file is gone by now
+  // Retries once, because a failed step deletes a damaged index file.
+  progress = progress ? progress : step();
   while (progress == Progress::behind && ports_.has_space() &&
          std::chrono::steady_clock::now() < began + kCatchUpTime) {
     progress = step();
@@ -162,7 +165,8 @@ base::Result<Found> Searcher::answer(const Search& search) {
   if (const auto begun = progress ? begin_snapshot() : std::unexpected(progress.error()); !begun) {
     return std::unexpected(begun.error());
   }
-  const auto caller = reader_->session(search.session);  // rule 4
+  // The session is checked in the same read snapshot as the data (rule 4).
+  const auto caller = reader_->session(search.session);
   auto hits = caller && *caller ? index_.find(*reader_, (*caller)->account, search.query, search.page)
                                 : std::unexpected(caller ? chat::session_ended() : caller.error());
   reader_->end();

@@ -1,7 +1,11 @@
-// Searcher: the thread of the search index. It follows what the state has committed, and asks nothing of the
-// apply thread. While the node is busy it adds no messages, so that sends pay nothing; a search then catches
-// up first. Edits and deletions are always followed, and their old words are purged from the file. Owned by:
-// the replica. submit: any thread; callbacks run on its own.
+// The Searcher maintains the search index and answers searches, on its own thread. It updates the index by
+// reading the committed state, so it adds no work to the apply thread.
+//
+// While the node is busy, the Searcher does not index new messages, so that indexing does not slow down
+// sends. A search then brings the index up to date first. Edits and deletions are always indexed, and their
+// old words are purged from the index file.
+//
+// Any thread may call submit(). The searches' callbacks run on the search thread.
 #pragma once
 
 #include <functional>
@@ -20,8 +24,9 @@ namespace parley::node {
 class Searcher {
  public:
   struct Ports {
-    std::function<base::ClusterId()> cluster_id;  // the log's
-    std::function<bool()> has_space;              // the index never takes what the log may need
+    std::function<base::ClusterId()> cluster_id;  // Returns the cluster id in the log.
+    // Returns false if the index would use disk space that the log may need.
+    std::function<bool()> has_space;
   };
   Searcher(const StateFile& file, const ApplyProgress& progress, Ports ports);
   ~Searcher() { stop(); }
@@ -29,7 +34,7 @@ class Searcher {
   Searcher& operator=(const Searcher&) = delete;
 
   void submit(Search search);
-  // Refuses what waits.
+  // Joins the thread, and fails the searches that are still queued.
   void stop();
 
  private:
@@ -48,11 +53,11 @@ class Searcher {
   const ApplyProgress& progress_;
   const Ports ports_;
   base::BoundedQueue<Search> queue_;
-  // Its thread alone.
+  // The following fields are used only on the search thread.
   chat::SearchIndex index_;
   std::unique_ptr<chat::Reader> reader_;
   std::uint64_t opening_ = 0;
-  std::uint64_t complete_at_ = 0;  // the index has nothing to do up to this position
+  std::uint64_t complete_at_ = 0;  // The index is up to date as of this position. Zero if unknown.
   PurgeSchedule purge_schedule_;
   std::jthread thread_;
 };

@@ -18,10 +18,12 @@ namespace {
 constexpr std::string_view kIncoming = "incoming.db";
 constexpr std::string_view kLaterState = "state-";
 constexpr std::string_view kCopy = "copy-";
-// One sync of a large state at its end would hold up those of the log for as long.
+// An incoming snapshot is synced in steps of this size. One large sync at the end would block the log's syncs
+// for its whole duration.
 constexpr std::uint64_t kSyncEvery_bytes = 32ULL * 1024 * 1024;
 
-// Of "state-7.db"; nothing: it is none of these.
+// Returns the number in a name of the form `<prefix><number>.db`, such as 7 for "state-7.db". Returns nullopt
+// for any other name.
 std::optional<std::uint64_t> number_of(std::string_view file, std::string_view beginning = kLaterState) {
   std::uint64_t number = 0;
   if (!file.starts_with(beginning)) {
@@ -33,7 +35,7 @@ std::optional<std::uint64_t> number_of(std::string_view file, std::string_view b
                                                                             : std::nullopt;
 }
 
-// "state.db" of "state.db-wal".
+// Returns the name of the database that a companion file belongs to, such as "state.db" for "state.db-wal".
 std::string_view without_companion(std::string_view file) {
   for (const std::string_view suffix : {"-wal", "-shm", "-journal", "-sums"}) {
     if (file.ends_with(suffix)) {
@@ -71,7 +73,8 @@ wal::DiskResult<void> set_given_up_aside(wal::FileSystem& files, const std::stri
   const auto is_there = [&](const std::string& name) {
     return std::ranges::find(*names, name) != names->end();
   };
-  // The database last: what SQLite keeps beside it is never taken for that of another.
+  // The database is renamed last. If this is interrupted, no companion file is left that SQLite could mistake
+  // for part of a new database with the same name.
   for (const char* const suffix : {"-shm", "-wal", "-sums", ""}) {
     const std::string kept = kGivenUpFile + std::string(suffix);
     wal::DiskResult<void> done;
@@ -120,7 +123,7 @@ SnapshotFiles::Outcome SnapshotFiles::run_one(KeepPiece& keep, const std::stop_t
     incoming_ = std::move(*created);
   }
   if (!incoming_) {
-    return {};  // of one that failed
+    return {};  // The piece belongs to a transfer that has already failed.
   }
   const std::uint64_t end_bytes = keep.offset_bytes + keep.data.size_bytes();
   auto written = incoming_->write_at(keep.offset_bytes, keep.data.view());
@@ -130,13 +133,13 @@ SnapshotFiles::Outcome SnapshotFiles::run_one(KeepPiece& keep, const std::stop_t
   }
   if (!written) {
     incoming_.reset();
-    remove_with_companions(std::string(kIncoming));  // a full disk has better use for the room
+    remove_with_companions(std::string(kIncoming));  // Frees the space at once, because the disk may be full.
     return TakingFailed{written.error().describe()};
   }
   return PieceKept{.snapshot_id = keep.snapshot_id, .end_bytes = end_bytes};
 }
 
-// Rule 8: on stable storage under its name before the log speaks of it.
+// The snapshot must be durable under its final name before the log refers to it (rule 8).
 SnapshotFiles::Outcome SnapshotFiles::run_one(PlaceState& place, const std::stop_token& stop) {
   const auto put = [&]() -> wal::DiskResult<void> {
     if (auto synced = incoming_->sync_data(); !synced) {
@@ -162,7 +165,7 @@ SnapshotFiles::Outcome SnapshotFiles::run_one(PlaceState& place, const std::stop
   }
   incoming_.reset();
   remove_with_companions(std::string(kIncoming));
-  remove_with_companions(place.file);  // renamed, and its folder not synced
+  remove_with_companions(place.file);  // The rename may have succeeded before the folder's sync failed.
   return TakingFailed{std::move(why)};
 }
 
@@ -182,7 +185,8 @@ SnapshotFiles::Outcome SnapshotFiles::run_one(SetStateAside& aside, const std::s
   return {};
 }
 
-// Others may write to this disk, too; the rest of the node has the first claim to what they leave.
+// Fails if the free space has dropped below the reserve, which the rest of the node needs more than the
+// snapshot does. This can happen during a transfer, because other programs may write to the same disk.
 wal::DiskResult<void> SnapshotFiles::find_room() const {
   const auto room = files_.room(folder_);
   if (room && room->free_bytes < UINT64_MAX && room->free_bytes < reserve_bytes(*room)) {
@@ -192,7 +196,8 @@ wal::DiskResult<void> SnapshotFiles::find_room() const {
   return {};
 }
 
-// What is not there need not go, and what does not go now goes at the next start.
+// Errors are ignored. A file may not exist, and a file that cannot be deleted now is deleted at the next
+// start.
 void SnapshotFiles::remove_with_companions(const std::string& file) {
   for (const char* const suffix : {"", "-wal", "-shm", "-sums"}) {
     [[maybe_unused]] const auto removed = files_.remove(path_of(file) + suffix);

@@ -1,6 +1,8 @@
-// SnapshotFiles: does the jobs on files of snapshots: copies of this node's state that are given to others,
-// and the state that it takes from another. Passive. Owned by: the snapshot thread (in the simulator: the
-// node), which alone calls it.
+// SnapshotFiles does the file operations of snapshot transfers: it reads the snapshots that this node sends,
+// and writes and verifies the snapshot that it receives. It is passive, and used only on the snapshot thread
+// or directly by a simulated node.
+//
+// This header also defines the names of the files in the data folder.
 #pragma once
 
 #include <memory>
@@ -14,46 +16,51 @@
 
 namespace parley::node {
 
-// Left by a node that was removed from its cluster.
+// Marks a node that was removed from its cluster.
 inline constexpr const char* kRemovedFile = "removed";
-// chat::SearchIndex
+// The database of chat::SearchIndex.
 inline constexpr const char* kSearchFile = "search.db";
-// Left by a node whose log had lost some: what else is there is of no use.
+// Marks a node whose log was rolled back. The next start deletes the log and the state.
 inline constexpr const char* kBeginAnewFile = "begin-anew";
-// What became of that, once the folder is empty, until the cluster is heard: it must not found another.
+// Replaces kWipeMarkerFile once the folder is wiped, until the node has rejoined its cluster. While it
+// exists, the node must not bootstrap a new cluster.
 inline constexpr const char* kJoinsFile = "joins";
-// A folder in which a backup becomes a node's data. They move up when they are whole, the log last.
+// The folder in which a backup is unpacked. Once the files are complete they move to the data folder, the log
+// last.
 inline constexpr const char* kRestoringFolder = "restoring";
-// As long as no other has taken its place.
+// The name of the state file until the first snapshot replaces it.
 inline constexpr const char* kFirstStateFile = "state.db";
-// What is kept of one that was given up.
+// The name under which a diverged or damaged state is kept for inspection.
 inline constexpr const char* kGivenUpFile = "state.db.given-up";
-// Nobody may have it open who writes. Whoever reads it goes on reading it.
+// Renames `file` and its companion files to kQuarantinedFile. No writer may have the state open. Readers that
+// have it open are not disturbed.
 [[nodiscard]] wal::DiskResult<void> set_given_up_aside(wal::FileSystem& files, const std::string& folder,
                                                        const std::string& file);
-// By its name a node's state, live or not.
+// Returns true if `file` has the name of a state file, whether it is the current one or not.
 [[nodiscard]] bool is_state(const std::string& file);
-// The same, or what SQLite keeps beside one.
+// Like is_state_file(), but also true for a state's companion files, such as SQLite's WAL.
 [[nodiscard]] bool is_of_state(const std::string& file);
-// A file of the data folder that is neither the live state nor the log: left over from a process that ended
-// while it gave or took a snapshot.
+// Returns true if `file` is an outgoing snapshot, a partly received snapshot, or a state other than
+// `live_state`. A process that ends during a snapshot transfer leaves such files behind.
 [[nodiscard]] bool is_left_over(const std::string& file, const std::string& live_state);
-// Of the state after the one in `live_state`: "state.db", "state-2.db", "state-3.db" …
+// Returns the name that follows `live_state` in the sequence "state.db", "state-2.db", "state-3.db" and so
+// on.
 [[nodiscard]] std::string next_state_file(const std::string& live_state);
 
 class SnapshotFiles {
  public:
-  // `sqlite_vfs`: that of the state.
+  // `sqlite_vfs` is the name of the SQLite VFS that the state uses.
   SnapshotFiles(wal::FileSystem& files, std::string folder, std::string sqlite_vfs)
       : files_(files), folder_(std::move(folder)), sqlite_vfs_(std::move(sqlite_vfs)) {}
 
-  // A piece to be sent, or news for the core loop; nothing: a copy that cannot be read, or was dropped.
   struct ToSend {
     raft::Member to;
     SnapshotPiece piece;
   };
+  // A job yields a piece to send, an event for the core loop, or std::monostate. The last means that the job
+  // has no result, or that the snapshot to be sent could not be read.
   using Outcome = std::variant<std::monostate, ToSend, PieceKept, StatePlaced, TakingFailed>;
-  // `stop`: nobody waits for a long job any more.
+  // Executes one job. `stop` cancels the verification of a snapshot, which can take long.
   [[nodiscard]] Outcome run(SnapshotJob job, const std::stop_token& stop = {});
 
  private:
@@ -70,7 +77,7 @@ class SnapshotFiles {
   const std::string folder_;
   const std::string sqlite_vfs_;
   std::unique_ptr<wal::File> incoming_;
-  std::string giving_;  // the name of what given_ has open
+  std::string giving_;  // The name of the file that `outgoing_` has open.
   std::unique_ptr<wal::File> given_;
 };
 

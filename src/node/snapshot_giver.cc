@@ -9,7 +9,8 @@ namespace {
 
 constexpr std::chrono::seconds kKeptUnasked{15};
 constexpr std::chrono::seconds kPauseAfterCopy{5};
-// Whoever has all of a copy verifies it, and then wants the log that follows it: silent for that long.
+// The assumed speed at which a receiver verifies a complete snapshot. The receiver sends no requests during
+// that time but needs the following log entries afterwards, so a large snapshot is kept longer.
 constexpr std::uint64_t kVerifiedBytesPerSecond = 50ULL * 1000 * 1000;
 
 std::chrono::seconds kept_unasked(std::uint64_t size_bytes) {
@@ -28,7 +29,7 @@ std::optional<SnapshotGiver::Hold> SnapshotGiver::hold() const {
   return std::nullopt;
 }
 
-// Left over if the queue is full: it goes at the next start.
+// If the job queue is full, the file stays until the next start deletes it.
 void SnapshotGiver::remove(std::uint64_t id) {
   SnapshotJob job = DropState{file_of(id)};
   [[maybe_unused]] const bool taken = ports_.work_on_snapshot(job);
@@ -42,13 +43,13 @@ void SnapshotGiver::drop() {
 }
 
 void SnapshotGiver::make(const raft::Core& core, SteadyTime now) {
-  // Tried in vain it costs everybody a part of the disk's time, and would be told again and again.
+  // Avoid attempts that are likely to fail again. Each one would use disk bandwidth and log another warning.
   if (now < not_before_ || (lacked_bytes_ > 0 && ports_.lacks_room(lacked_bytes_))) {
     return;
   }
   const std::uint64_t id = next_id_++;
   if (ports_.copy_state(id, file_of(id))) {
-    // The copy will be of what is applied now, or of more.
+    // The snapshot's position is not known yet, but it cannot be before the log's current compaction point.
     copy_ = Making{.id = id, .after = core.compaction().index};
   }
 }
@@ -59,7 +60,8 @@ void SnapshotGiver::on_request(const raft::Member& from, const SnapshotRequest& 
     return;
   }
   auto* ready = std::get_if<Ready>(&copy_);
-  // It had all of it, and could not use it.
+  // A request for the offset at the end of the file means that the receiver got the whole snapshot and could
+  // not use it.
   const bool is_refused =
       ready != nullptr && request.snapshot_id == ready->id && request.offset_bytes >= ready->size_bytes;
   if (ready != nullptr &&
@@ -79,7 +81,7 @@ void SnapshotGiver::on_request(const raft::Member& from, const SnapshotRequest& 
                                         .point = ready->point,
                                         .size_bytes = ready->size_bytes,
                                         .offset_bytes = std::min(offset_bytes, ready->size_bytes)}};
-  // Asked again, if not.
+  // If the job queue is full, the receiver repeats its request.
   [[maybe_unused]] const bool taken = ports_.work_on_snapshot(job);
 }
 

@@ -1,7 +1,10 @@
-// SnapshotGiver: gives this node's state to nodes for which the log begins too late. A copy of the state is
-// made when the first one asks, serves all who ask, and goes when nobody has asked for a while. The log keeps
-// what follows it until then, or its takers would need the next one at once. Passive. Owned by: the core
-// loop. Core thread alone.
+// SnapshotSender sends this node's state to peers that cannot catch up from the log.
+//
+// The first request creates a snapshot, which then serves all peers. The snapshot is deleted when no peer has
+// requested it for a while. Until then the log keeps the entries after the snapshot, because otherwise a
+// receiver would immediately need another snapshot.
+//
+// Passive. Used only by the core loop, on the network thread.
 #pragma once
 
 #include <cstdint>
@@ -17,16 +20,18 @@ namespace parley::node {
 
 class SnapshotGiver {
  public:
-  // `first_id`: random, so that nobody goes on with the pieces of an earlier process's copy.
+  // `first_id` is the id of the first snapshot. It must be random, so that a receiver never combines pieces
+  // of snapshots from different process runs.
   SnapshotGiver(StatePorts& ports, std::uint64_t first_id) : ports_(ports), next_id_(first_id) {}
 
   void on_request(const raft::Member& from, const SnapshotRequest& request, const raft::Core& core,
                   SteadyTime now);
-  // The copy that was asked for is there. `point`: its place in the log; nothing: it is of no use.
+  // Handles the result of copying the state. `point` is the copy's position in the log, or nullopt if the
+  // copy is unusable.
   void on_copied(const StateCopied& copied, std::optional<raft::CompactionPoint> point, SteadyTime now);
   void tick(SteadyTime now);
 
-  // A copy that is there or in the making, which the log must follow.
+  // Asks the LogCompactor to keep the entries after `after`, for a snapshot that exists or is being created.
   struct Hold {
     raft::Index after;
     std::uint64_t size_bytes = 0;
@@ -53,8 +58,9 @@ class SnapshotGiver {
   StatePorts& ports_;
   std::uint64_t next_id_;
   std::variant<std::monostate, Making, Ready> copy_;
-  SteadyTime not_before_;           // after one that failed
-  std::uint64_t lacked_bytes_ = 0;  // it found no room for so much
+  SteadyTime not_before_;  // After a failure, no snapshot is created before this time.
+  // The size of the last snapshot, if it failed for lack of free space. Otherwise zero.
+  std::uint64_t lacked_bytes_ = 0;
 };
 
 }  // namespace parley::node

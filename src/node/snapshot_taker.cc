@@ -13,7 +13,9 @@ namespace {
 constexpr std::uint64_t kAskedAhead_bytes = 4 * kSnapshotPieceBytes;
 constexpr std::chrono::milliseconds kAskAgain{1000};
 constexpr std::chrono::seconds kPauseAfterTaking{5};
-constexpr std::chrono::seconds kGivenUp{5};  // a copy takes its time: only if somebody else has one to give
+// A download switches to another peer after this long without progress. The same peer is never timed out,
+// because creating a snapshot can take long.
+constexpr std::chrono::seconds kGivenUp{5};
 
 }  // namespace
 
@@ -31,7 +33,8 @@ void SnapshotTaker::want(const raft::Member& from, raft::Index least, SteadyTime
   ask_again(taking, now);
 }
 
-// A piece for each request, in the order of the requests.
+// Sends requests until the window is full. The sender answers each request with one piece, in order. Only the
+// first piece is requested until the snapshot's id and size are known.
 void SnapshotTaker::ask(Taking& taking, SteadyTime now) {
   const bool is_known = taking.id != 0;
   while (taking.asked_bytes < (is_known ? taking.size_bytes : 1) &&
@@ -58,7 +61,7 @@ void SnapshotTaker::on_piece(const raft::Member& from, SnapshotPiece piece, Stea
     return;
   }
   if (piece.snapshot_id != taking->id) {
-    // The giver has another copy by now: from its beginning.
+    // This is the first piece received, or the sender has replaced its snapshot. Start from offset 0.
     if (piece.offset_bytes != 0 || piece.size_bytes == 0 || piece.point.index < taking->least) {
       return;
     }
@@ -79,7 +82,7 @@ void SnapshotTaker::on_piece(const raft::Member& from, SnapshotPiece piece, Stea
   const bool is_next = piece.offset_bytes == taking->came_bytes && size_bytes > 0;
   if (!is_next || piece.size_bytes != taking->size_bytes ||
       base::crc32c(piece.data.view()) != piece.checksum) {
-    return;  // asked for again
+    return;  // tick() requests the missing piece again.
   }
   SnapshotJob job =
       KeepPiece{.snapshot_id = taking->id, .offset_bytes = piece.offset_bytes, .data = std::move(piece.data)};
@@ -89,7 +92,8 @@ void SnapshotTaker::on_piece(const raft::Member& from, SnapshotPiece piece, Stea
   }
 }
 
-// Asked again only once there is some: whoever gives makes a copy of all that it has.
+// No snapshot is requested again until there is enough free space, because each attempt can make the sender
+// copy its whole state.
 void SnapshotTaker::lack_room(std::uint64_t size_bytes, const std::string& why, SteadyTime now) {
   spdlog::warn("the state of another node is not taken: {}", why);
   lacked_bytes_ = size_bytes;
@@ -121,7 +125,7 @@ void SnapshotTaker::place(const Taking& taking) {
 
 void SnapshotTaker::failed(SteadyTime now) {
   if (const auto* placing = std::get_if<Placing>(&taking_)) {
-    // Lost, it is given the same once more.
+    // If this message is lost, the sender offers the same snapshot once more.
     [[maybe_unused]] const bool sent = ports_.send(placing->from.id, placing->refusal);
   }
   taking_ = std::monostate();

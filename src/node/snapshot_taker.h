@@ -1,7 +1,11 @@
-// SnapshotTaker: gets another node's state, where this node's log cannot bring its own up to date. Asks for
-// piece after piece, a few ahead; what was lost is asked for again, from where it was. Once all is there the
-// file is verified, synced and given its name; what then happens with it is the core loop's. Passive. Owned
-// by: the core loop. Core thread alone.
+// SnapshotReceiver downloads a peer's state when this node cannot bring its own state up to date from the
+// log.
+//
+// It requests the snapshot piece by piece, with a few requests in flight. If a piece is lost, it resumes from
+// that piece. The complete file is then verified, synced and given its final name, after which the
+// SnapshotManager installs it.
+//
+// Passive. Used only by the core loop, on the network thread.
 #pragma once
 
 #include <cstdint>
@@ -19,18 +23,20 @@ namespace parley::node {
 
 class SnapshotTaker {
  public:
-  // `next_file`: the name that the next state gets.
+  // `next_file` returns the file name for the next received snapshot.
   SnapshotTaker(StatePorts& ports, std::function<std::string()> next_file)
       : ports_(ports), next_file_(std::move(next_file)) {}
 
-  // `from` has a state as of `least` or later. Repeated as long as it is needed; another `from` counts once
-  // the one before it has fallen silent.
+  // Starts downloading a snapshot from `from` that has applied at least `min_index`. The caller repeats this
+  // call for as long as it needs a snapshot. A running download switches to a different peer only after it
+  // has stalled.
   void want(const raft::Member& from, raft::Index least, SteadyTime now);
   void on_piece(const raft::Member& from, SnapshotPiece piece, SteadyTime now);
   void on_kept(const PieceKept& kept, SteadyTime now);
-  // It was placed: ready for the next.
+  // Ends the transfer after the snapshot was finalized, so that another transfer can start.
   void done() { taking_ = std::monostate(); }
-  // All of it anew, after a while: the disk may be full.
+  // Abandons the transfer. The next one starts from the beginning and only after a pause, because the disk
+  // may be full.
   void failed(SteadyTime now);
   void tick(SteadyTime now);
 
@@ -38,7 +44,7 @@ class SnapshotTaker {
   struct Taking {
     raft::Member from;
     raft::Index least;
-    std::uint64_t id = 0;  // 0: nothing has come
+    std::uint64_t id = 0;  // The snapshot's id. Zero until the first piece arrives.
     raft::CompactionPoint point;
     std::uint64_t size_bytes = 0;
     std::uint64_t asked_bytes = 0;
@@ -49,7 +55,7 @@ class SnapshotTaker {
   };
   struct Placing {
     raft::Member from;
-    SnapshotRequest refusal;  // if it turns out to be of no use
+    SnapshotRequest refusal;  // Sent to `from` if the snapshot turns out to be unusable.
   };
 
   void ask(Taking& taking, SteadyTime now);
@@ -59,8 +65,9 @@ class SnapshotTaker {
 
   StatePorts& ports_;
   const std::function<std::string()> next_file_;
-  SteadyTime not_before_;           // after one that failed
-  std::uint64_t lacked_bytes_ = 0;  // there was no room for so much
+  SteadyTime not_before_;  // After a failure, no transfer starts before this time.
+  // The size of the last snapshot for which there was not enough free space.
+  std::uint64_t lacked_bytes_ = 0;
   std::variant<std::monostate, Taking, Placing> taking_;
 };
 

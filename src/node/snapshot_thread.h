@@ -1,5 +1,5 @@
-// SnapshotThread: does the jobs on files of snapshots, so that neither the core nor the disk thread waits for
-// a large state. Owned by: the replica. work: the core thread.
+// SnapshotThread executes snapshot jobs on its own thread, so that file operations on a large state block
+// neither the core loop nor the disk thread. The core loop calls submit().
 #pragma once
 
 #include <functional>
@@ -14,7 +14,7 @@ namespace parley::node {
 
 class SnapshotThread {
  public:
-  // Called on this thread with what came of each job.
+  // Called on the snapshot thread with the outcome of each job.
   using Done = std::move_only_function<void(SnapshotFiles::Outcome)>;
 
   SnapshotThread(SnapshotFiles files, Done done);
@@ -22,9 +22,10 @@ class SnapshotThread {
   SnapshotThread(const SnapshotThread&) = delete;
   SnapshotThread& operator=(const SnapshotThread&) = delete;
 
-  // False, and the job untouched: too many wait.
+  // Queues a job. If the queue is full, returns false and leaves `job` unchanged.
   [[nodiscard]] bool work(SnapshotJob& job) { return queue_.try_push(std::move(job)); }
-  // Does what waits, but for what takes long, and ends.
+  // Finishes the queued jobs and joins the thread. The verification of a snapshot is cancelled, because it
+  // can take long.
   void stop();
 
  private:

@@ -11,7 +11,7 @@
 namespace parley::node {
 namespace {
 
-// That more than half of them have.
+// Returns the best level that more than half of `levels` reach.
 Space of_most(std::vector<Space> rooms) {
   if (rooms.empty()) {
     return Space::plenty;
@@ -23,7 +23,7 @@ Space of_most(std::vector<Space> rooms) {
 
 }  // namespace
 
-// Who is silent stores nothing.
+// An unreachable peer counts as having no free space, because it cannot store entries either.
 Space SpaceKeeper::of(const raft::Status& status, const raft::Member& member) const {
   const auto peer = std::ranges::find(status.peers, member, &raft::PeerStatus::member);
   if (peer == status.peers.end()) {

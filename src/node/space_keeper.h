@@ -1,6 +1,10 @@
-// SpaceKeeper: whether the cluster has room for what its clients write. Every node tells the leader of its
-// disks with each answer to a heartbeat; where those with room are no majority, the leader refuses at once
-// what would only wait, and tells the others. Passive. Owned by: the core loop. Core thread alone.
+// DiskQuota decides whether the cluster has enough free space to accept clients' writes.
+//
+// Each node reports its free space level in its heartbeat responses. If the voters with enough space are not
+// a majority, the leader rejects writes at once, because they could not be committed. The leader's heartbeats
+// carry the majority's level to the followers.
+//
+// Passive. Used only by the core loop, on the network thread.
 #pragma once
 
 #include <map>
@@ -14,26 +18,30 @@ namespace parley::node {
 class SpaceKeeper {
  public:
   void saw(SpaceSeen seen) { own_ = std::move(seen); }
-  // A voter, of itself.
+  // Records the level that a peer reported for its own disks.
   void heard(const raft::Member& from, Space room) { others_[from] = room; }
-  // Whoever leads, of the majority.
+  // Records the majority's level, as determined by the leader.
   void told(Space of_majority) { told_ = of_majority; }
-  // It has heard nobody yet, and takes what it was told for true until then.
+  // Forgets the peers' old reports. Until a peer reports again, the new leader assumes that the peer is at
+  // the last known level of the majority.
   void begins_to_lead() { others_.clear(); }
 
   [[nodiscard]] Space own() const { return own_.room; }
-  // That a majority has, as a leader knows it, or was told by one.
+  // Returns the best level that a majority of the voters has. A leader computes it, and a follower returns
+  // the value that it last received from a leader.
   [[nodiscard]] Space of_majority(const raft::Core& core) const;
-  // Why a leader refuses clients' writes; empty: it takes them.
+  // On a leader that must reject clients' writes, returns the message for them. Otherwise returns an empty
+  // string.
   [[nodiscard]] std::string why_refused(const raft::Core& core) const;
-  // A follower knows it of itself alone.
+  // Only a leader knows about other members' disks. On a follower, this is false for every other member.
   [[nodiscard]] bool is_full(const raft::Core& core, const raft::Member& member) const;
-  // For people; empty: this node's own disks have room.
+  // Returns a message for the operator if one of this node's disks is full, or else an empty string.
   [[nodiscard]] std::string trouble() const { return own_.room >= Space::little ? own_.what : ""; }
 
  private:
   [[nodiscard]] Space of(const raft::Status& status, const raft::Member& member) const;
-  // The last leader said that disks are full, and this one has not heard yet whose.
+  // Returns true if the majority's disks were last known to be full, but this leader is still missing the
+  // report of a reachable peer.
   [[nodiscard]] bool is_hearsay(const raft::Core& core) const;
 
   SpaceSeen own_;

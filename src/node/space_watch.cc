@@ -11,7 +11,7 @@
 namespace parley::node {
 namespace {
 
-// A fast disk takes some hundred MiB a second: less than the reserve between two looks.
+// A fast disk writes a few hundred MiB per second, so it cannot use up the reserve between two polls.
 constexpr std::chrono::milliseconds kLookEvery{200};
 constexpr std::uint64_t kMebibyte = 1024ULL * 1024;
 
@@ -59,7 +59,7 @@ void SpaceWatch::look() {
                              std::max<std::uint64_t>(1, fuller.reserve_bytes / kMebibyte))});
 }
 
-// False: it cannot tell, and is taken at its last word.
+// Returns false if the measurement failed. The disk then keeps its previous values.
 bool SpaceWatch::note(Disk& disk, const wal::DiskResult<wal::DiskRoom>& room) {
   if (room) {
     disk.free_bytes = room->free_bytes;
@@ -68,7 +68,8 @@ bool SpaceWatch::note(Disk& disk, const wal::DiskResult<wal::DiskRoom>& room) {
   return room.has_value();
 }
 
-// What was deleted is room for what is written next, as long as there is some for SQLite's write-ahead log.
+// Free pages inside the state file count as free space, provided that the disk itself still has enough space
+// for SQLite's WAL.
 Space SpaceWatch::look_at_state() {
   auto room = files_.room(state_.folder);
   if (!note(state_, room)) {
@@ -81,7 +82,8 @@ Space SpaceWatch::look_at_state() {
   return state_.gauge.look(*room);
 }
 
-// It needs half as much: what it has too much of goes soon.
+// The log's disk needs only half of the usual reserve, because compaction soon frees any excess. Doubling the
+// free bytes has that effect.
 Space SpaceWatch::look_at_log() {
   auto room = files_.room(log_.folder);
   if (!note(log_, room)) {

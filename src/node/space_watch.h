@@ -1,5 +1,5 @@
-// SpaceWatch: looks how much is free on the disks of a node's log and state, on a thread of its own: where a
-// file system hangs, nobody else waits for the answer. Owned by: the replica. Any thread asks.
+// FreeSpaceMonitor polls the free space on the disks that hold the node's log and state. It has its own
+// thread, so that a hanging file system blocks no other work. Thread-safe.
 #pragma once
 
 #include <atomic>
@@ -19,9 +19,10 @@ namespace parley::node {
 
 class SpaceWatch {
  public:
-  // Called on this thread: there is more room than before, or less.
+  // Called on the monitor's thread whenever the free space level changes.
   using Seen = std::move_only_function<void(SpaceSeen)>;
-  // Of the state's file, free and to be written again: what was deleted leaves it no smaller.
+  // Returns the size of the free pages inside the state file. Deleting rows does not shrink the file, but
+  // SQLite reuses their pages.
   using Reusable = std::function<std::uint64_t()>;
 
   SpaceWatch(wal::FileSystem& files, std::string data_folder, Reusable reusable_bytes, Seen seen);
@@ -31,9 +32,10 @@ class SpaceWatch {
 
   void stop();
 
-  // On the fuller disk. Nothing: it was not told.
+  // Returns the free bytes on the fuller disk, or nullopt if they have not been measured.
   [[nodiscard]] std::optional<std::uint64_t> free_bytes() const;
-  // Why so much more beside the state would be too much; nothing: there is room.
+  // Returns an error message if writing `more_bytes` to the state's disk would cut into its reserve of free
+  // space.
   [[nodiscard]] std::optional<std::string> why_not(std::uint64_t more_bytes) const;
 
  private:
@@ -56,7 +58,7 @@ class SpaceWatch {
   Disk state_;
   Disk log_;
   Space told_ = Space::plenty;
-  std::mutex mutex_;  // of the wait alone
+  std::mutex mutex_;  // Needed only for waiting on `stopped_`.
   std::condition_variable_any stopped_;
   std::jthread thread_;
 };

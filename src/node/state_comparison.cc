@@ -14,12 +14,16 @@
 namespace parley::node {
 namespace {
 
-constexpr std::size_t kMostComparisons = 4;  // a node may be that far behind the others
+// Several comparisons are kept, because a node may lag behind the others.
+constexpr std::size_t kMostComparisons = 4;
 constexpr std::int64_t kDay_ms = std::int64_t{24} * 3600 * 1000;
 constexpr std::chrono::minutes kAgainAfterDifference{5};
-constexpr std::chrono::hours kSilentCountAsNew{1};  // as for compaction
+// After this uptime, a member that has sent no Hello is assumed to run the newest release. Log compaction
+// uses the same rule.
+constexpr std::chrono::hours kSilentCountAsNew{1};
 constexpr std::chrono::milliseconds kLongestAsking{60'000};
-constexpr std::chrono::seconds kToldWithin{10};  // before it is an alarm that no majority agrees
+// How long to wait for more hashes before raising the alarm that no majority agrees.
+constexpr std::chrono::seconds kToldWithin{10};
 
 std::string words_for_nodes(const std::vector<base::NodeId>& nodes) {
   std::vector<std::uint32_t> ids;
@@ -63,12 +67,14 @@ void StateComparison::on_report(const raft::Member& from, const StateReport& rep
   const bool is_known = own != comparison.told.end();
   if (report.asks && (is_known || report.state.position <= begin_)) {
     const chat::CountedState nothing{.position = report.state.position, .kept = {}, .counted = {}};
-    // Lost, it is asked for again.
+    // If this reply is lost, the peer asks again.
     [[maybe_unused]] const bool sent = send_(from.id, StateReport{.state = is_known ? own->second : nothing});
   }
 }
 
-// Whoever has not told is told, and asked: it may not have come to that entry yet, and tells by itself then.
+// Sends this node's hash to all members once. After that, it resends the hash with backoff to the members
+// that have not reported, and asks for theirs. A member that has not reached the entry yet sends its hash
+// unasked once it has.
 void StateComparison::ask(Comparison& comparison, SteadyTime now) {
   const auto own = comparison.told.find(self_);
   if (own == comparison.told.end() || now < comparison.ask_at) {
@@ -113,7 +119,7 @@ void StateComparison::look_at(base::Position position, Comparison& comparison, S
 
 void StateComparison::tick(std::int64_t cluster_time_ms, SteadyTime now) {
   const std::int64_t day = cluster_time_ms / kDay_ms;
-  // Whoever leads when a day begins sees to it.
+  // The daily comparison is proposed by the node that leads when the day begins.
   if (log_.core().role() != raft::Role::leader || !day_) {
     day_ = day;
     is_new_day_ = false;
@@ -151,9 +157,10 @@ std::optional<base::Position> StateComparison::is_wrong() const {
   return std::nullopt;
 }
 
-// ---- the leader ----
+// ---- The leader's part ----
 
-// Once there was one, all know it: a member that is silent since this node's start does, too.
+// An earlier comparison proves that all members support the command, including any that have sent no Hello
+// since this node started.
 std::vector<base::NodeId> StateComparison::older_members(SteadyTime now) const {
   const bool are_silent_new = !comparisons_.empty() || now - started_at_ >= kSilentCountAsNew;
   std::vector<base::NodeId> older;
@@ -203,7 +210,7 @@ std::optional<OrderOutcome> StateComparison::go_on(Ordered& ordered, SteadyTime 
     return OrderRefused{.why = OrderRefusal::not_leader};
   }
   if (ordered.place && core.term() != ordered.place->term) {
-    ordered.place.reset();  // lost with an earlier leadership
+    ordered.place.reset();  // The entry may have been lost in a change of leader, so it is proposed again.
   }
   if (auto older = older_members(now); !older.empty()) {
     return OrderRefused{.why = OrderRefusal::older_release, .nodes = std::move(older)};

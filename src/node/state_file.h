@@ -1,6 +1,7 @@
-// StateFile: which file of the data folder the node's state is in: another one once a snapshot was taken.
-// Whoever reads it asks here, and opens it anew when it was opened anew by who writes it. Owned by: the
-// replica. opened, change_to: the apply thread; the rest: any thread.
+// LiveStateFile records which file in the data folder holds the node's current state. The file changes when a
+// snapshot is installed. Readers get the path here, and reopen the file whenever generation() changes.
+//
+// Thread-safe. Only the apply thread calls advance_generation() and switch_to().
 #pragma once
 
 #include <atomic>
@@ -22,11 +23,11 @@ class StateFile {
     const std::scoped_lock lock(mutex_);
     return options_;
   }
-  // Of a file beside the state.
+  // Returns the path that `file` has in the state's folder.
   [[nodiscard]] std::string path_of(const std::string& file) const {
     return std::filesystem::path(options().path).replace_filename(file).string();
   }
-  // Another number: what others have open may no longer be the state's file.
+  // When this number changes, a file that a reader opened earlier may no longer be the current state.
   [[nodiscard]] std::uint64_t opening() const { return opening_.load(std::memory_order_acquire); }
 
   void opened() { opening_.fetch_add(1, std::memory_order_release); }

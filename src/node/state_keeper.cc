@@ -28,7 +28,8 @@ std::optional<raft::CompactionPoint> StateKeeper::point_at(raft::Index index,
                                                            const raft::Founding& founding) const {
   const raft::Core& core = log_.core();
   const auto term = core.term_at(index);
-  // Committed it is, since the state has applied it, even if this core has not heard so since the start.
+  // There is no check against the commit index. An entry that the state has applied is committed, even if
+  // Raft has not learned that since the restart.
   if (index.is_none() || !term) {
     return std::nullopt;
   }
@@ -46,8 +47,9 @@ void StateKeeper::tick(const std::optional<raft::Founding>& founding, bool may_c
   taker_.tick(now);
   use_spare();
   const auto leader = log_.core().leader();
-  // A log that is whole brings up a state that was lost, and not one that is there and cannot be used. Then
-  // it begins after entry 1, so that it can name another one.
+  // An uncompacted log can rebuild a missing state, but a state that exists and is unusable still needs a
+  // snapshot. Only a compaction point can record a new state file, so the log will then be compacted up to
+  // entry 1. That requires entry 1 to have been applied.
   const bool is_whole = log_.core().compaction().index.is_none();
   const bool may_take =
       can_leader_give && (!is_whole || (founding && progress_.applied.load(std::memory_order_acquire) > 0));
@@ -61,11 +63,12 @@ void StateKeeper::tick(const std::optional<raft::Founding>& founding, bool may_c
   }
 }
 
-// Both in one turn: the core offers no entry that goes, and forgets those that it has asked the disk for.
+// The disk thread and Raft learn of the compaction in the same loop iteration. Raft therefore never offers an
+// entry that is being deleted, and forgets its pending disk reads of such entries.
 void StateKeeper::compact(const raft::Founding& founding) {
   const raft::Index applied(progress_.applied.load(std::memory_order_acquire));
   const raft::Index synced(std::min(progress_.synced.load(std::memory_order_acquire), applied.value()));
-  log_.applied(applied);  // it may have gone on since the core heard of it
+  log_.applied(applied);  // The apply thread may have advanced since Raft was last updated.
   const auto hold = giver_.hold();
   const auto index = keeper_.decide(log_.core(), synced, hold, [this](std::uint64_t size_bytes) {
     return ports_.last_before_newest(size_bytes);
@@ -79,18 +82,19 @@ void StateKeeper::compact(const raft::Founding& founding) {
 void StateKeeper::on_copied(const StateCopied& copied, const raft::Founding& founding, SteadyTime now) {
   auto point = point_at(copied.position, founding);
   if (point) {
-    point->state_file.clear();  // the taker names its own
+    point->state_file.clear();  // The receiver chooses its own file name.
   }
   giver_.on_copied(copied, std::move(point), now);
 }
 
 void StateKeeper::drop(const std::string& file) {
-  // Left over if too many wait: it goes at the next start.
+  // If the job queue is full, the file stays until the next start deletes it.
   SnapshotJob job = DropState{file};
   [[maybe_unused]] const bool taken = ports_.work_on_snapshot(job);
 }
 
-// Whoever reads it goes on, and looks for the other one soon.
+// Deletes or quarantines the replaced state file. Readers that have it open can finish, and reopen the new
+// file soon afterwards.
 void StateKeeper::replace_file() {
   const std::string file = replaced_file_.empty() ? std::string(kFirstStateFile) : replaced_file_;
   if (!keeps_replaced_) {
@@ -105,7 +109,8 @@ void StateKeeper::use(const std::string& file, raft::Index position) {
   replaced_file_ = std::exchange(state_file_, file);
   change_ = StateChange{.file = file, .position = position};
   keeps_replaced_ = trouble_.is_given_up;
-  trouble_ = {};  // or all of it would be taken again before the apply thread has opened this one
+  // Otherwise tick() would request another snapshot before the apply thread has opened this one.
+  trouble_ = {};
 }
 
 bool StateKeeper::on_placed(const StatePlaced& placed) {
@@ -113,14 +118,16 @@ bool StateKeeper::on_placed(const StatePlaced& placed) {
   raft::CompactionPoint point = placed.what.point;
   taken_ = point.index;
   point.state_file = placed.what.file;
-  // A log that has to stay whole gets what is missing as entries, as long as others have them.
+  // While compaction is not allowed, an uncompacted log must keep all its entries. It gets missing entries by
+  // normal replication instead, unless the leader no longer has them.
   const bool stays_whole =
       !may_compact_ && !std::exchange(is_wanted_by_log_, false) && log_.core().compaction().index.is_none();
   if (!change_ && !stays_whole && log_.install(point)) {
     use(point.state_file, point.index);
     return true;
   }
-  // Not ahead of the log, and still what this node's own state cannot come to: the log goes on from it.
+  // The snapshot was not installed through Raft, but it can still replace an unusable state if the log has
+  // all entries after it.
   if (trouble_.needs_state && !change_ && point.index >= log_.core().compaction().index) {
     spare_ = std::move(point);
     use_spare();
@@ -130,7 +137,8 @@ bool StateKeeper::on_placed(const StatePlaced& placed) {
   return false;
 }
 
-// Once all that it has applied is in this node's own log on disk: a state is never ahead of its log (rule 3).
+// Switches to the replacement state once this node's log has stored every entry that the replacement
+// contains. A state must never be ahead of its log (rule 3).
 void StateKeeper::use_spare() {
   if (!spare_ || change_ || spare_->index > log_.core().stored_index()) {
     return;

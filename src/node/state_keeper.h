@@ -1,7 +1,15 @@
-// StateKeeper: keeps log and state small, and fit for each other. What the state has on its disk leaves the
-// log, but for the newest part; who needs what is gone gets a copy of the state; and where this node needs
-// another's, it takes it and has the log switch to it (docs/protocol.md, rules 7 and 8). Passive. Owned by:
-// the core loop. Core thread alone.
+// SnapshotManager coordinates log compaction, sending snapshots and installing snapshots (docs/protocol.md,
+// rules 7 and 8).
+//
+// It compacts old entries once their effects are synced to the state file, and sends a snapshot to any peer
+// that needs compacted entries. When this node needs a snapshot, it downloads one and installs it in one of
+// two ways:
+// - A snapshot that is ahead of the node's committed entries is installed through Raft, and the log restarts
+// after it.
+// - Any other snapshot can still replace an unusable state. The log then keeps its entries, and only records
+// the name of the new state file.
+//
+// Passive. Used only by the core loop, on the network thread.
 #pragma once
 
 #include <cstdint>
@@ -19,15 +27,16 @@ namespace parley::node {
 
 class StateKeeper {
  public:
-  // `state_file`: the live one, as the log names it. `first_id`: random, of the copies that it gives.
+  // `state_file` is the name of the current state file as the log records it. `first_id` is a random id for
+  // the first snapshot that this node sends.
   StateKeeper(RaftLog& log, StatePorts& ports, const ApplyProgress& progress, LogRetention retention,
               std::string state_file, std::uint64_t first_id);
 
-  // `founding`: entry 1; nothing: there is no log yet. `may_compact`: all nodes can do without what goes.
-  // `can_leader_give`: it is of a release that gives copies of its state.
+  // `bootstrap` is entry 1, or nullopt while the log is empty. `may_compact` is true if all members run a
+  // release that supports compaction. `can_leader_send` is true if the leader's release can send snapshots.
   void tick(const std::optional<raft::Founding>& founding, bool may_compact, bool can_leader_give,
             SteadyTime now);
-  // The leader's log no longer has what this node needs.
+  // Requests a snapshot because the leader has compacted entries that this node needs.
   void want(const raft::SnapshotWanted& wanted, SteadyTime now) {
     is_wanted_by_log_ = true;
     taker_.want(wanted.from, wanted.point.index, now);
@@ -44,14 +53,18 @@ class StateKeeper {
   void on_copied(const StateCopied& copied, const raft::Founding& founding, SteadyTime now);
   void on_kept(const PieceKept& kept, SteadyTime now) { taker_.on_kept(kept, now); }
   void on_failed(SteadyTime now) { taker_.failed(now); }
-  // True: the log begins after it now. What was committed before, and not applied yet, is in that state.
+  // Installs a received and verified snapshot, or deletes it if it is not needed. Returns true if the log now
+  // restarts after the snapshot. The snapshot then includes all committed entries that are still waiting to
+  // be applied.
   [[nodiscard]] bool on_placed(const StatePlaced& placed);
 
-  // The last state that came from another node is as of this entry.
+  // Returns the position of the last snapshot that this node received.
   [[nodiscard]] raft::Index taken() const { return taken_; }
-  // Nothing may be given to the apply thread: the log on disk is still to switch to the new state.
+  // Returns true while the switch to a new state is not yet durable in the log. No work may be passed to the
+  // apply thread during that time.
   [[nodiscard]] bool is_switching() const { return change_ && !log_.is_install_stored(); }
-  // Once, for the apply thread, before any entry that follows.
+  // Returns a pending switch to a new state exactly once. The caller must pass it to the apply thread before
+  // any later entry.
   [[nodiscard]] std::optional<StateChange> take_change();
 
  private:
@@ -69,16 +82,18 @@ class StateKeeper {
   LogKeeper keeper_;
   SnapshotGiver giver_;
   SnapshotTaker taker_;
-  std::string state_file_;   // as the log names it
-  std::string newest_file_;  // the last name that was given to any
+  std::string state_file_;   // The current state file, as the log records it.
+  std::string newest_file_;  // The last name that was assigned to a state file.
   ApplyTrouble trouble_;
-  std::optional<raft::CompactionPoint> spare_;  // another's state, not ahead of the log's last entry
+  // A received snapshot that will replace an unusable state without restarting the log.
+  std::optional<raft::CompactionPoint> spare_;
   std::optional<StateChange> change_;
   raft::Index taken_;
-  std::string replaced_file_;    // of change_
-  bool keeps_replaced_ = false;  // of change_
+  std::string replaced_file_;    // The state file that `pending_switch_` replaces.
+  bool keeps_replaced_ = false;  // Whether to keep that file for inspection instead of deleting it.
   bool may_compact_ = false;
-  bool is_wanted_by_log_ = false;  // since the last one that was taken
+  // Raft has asked for a snapshot, because the leader has compacted entries that this node needs.
+  bool is_wanted_by_log_ = false;
   SteadyTime next_compaction_;
 };
 

@@ -1,5 +1,5 @@
-// StatePorts: what keeping log and state does to the rest of the node. None of it blocks.
-// Owned by: the core loop's world. Core thread alone.
+// SnapshotPorts is the interface through which log compaction and snapshot transfer act on the rest of the
+// node. No method blocks. Called only by the core loop, on the network thread.
 #pragma once
 
 #include <cstdint>
@@ -15,18 +15,18 @@ namespace parley::node {
 class StatePorts {
  public:
   virtual ~StatePorts() = default;
-  // To whoever is linked. False: not sent.
+  // Sends a message to a peer. Returns false if there is no link to the peer or the link's queue is full.
   [[nodiscard]] virtual bool send(base::NodeId to, PeerMessage message) = 0;
-  // The log on disk need not have what lies before the point. False: not now.
+  // Asks the disk thread to compact the log up to `point`. Returns false if its queue is full.
   [[nodiscard]] virtual bool compact(const raft::CompactionPoint& point) = 0;
-  // wal::Log::last_before_newest
+  // Returns the highest index up to which the log can be compacted while keeping its newest `size_bytes`.
   [[nodiscard]] virtual raft::Index last_before_newest(std::uint64_t size_bytes) = 0;
-  // False, and the job untouched: too many wait.
+  // Queues a job for the snapshot thread. If the queue is full, returns false and leaves `job` unchanged.
   [[nodiscard]] virtual bool work_on_snapshot(SnapshotJob& job) = 0;
-  // Has the apply thread copy the state into this file of the data folder; a StateCopied event is the answer.
-  // False: not now.
+  // Asks the apply thread to copy the state to `file` in the data folder. The result arrives as a StateCopied
+  // event. Returns false if the apply thread's queue is full.
   [[nodiscard]] virtual bool copy_state(std::uint64_t id, const std::string& file) = 0;
-  // Why so many more bytes in the data folder would leave too little free; nothing: there is room.
+  // Returns an error message if writing `more_bytes` to the data folder would leave too little free space.
   [[nodiscard]] virtual std::optional<std::string> lacks_room(std::uint64_t /*more_bytes*/) const {
     return std::nullopt;
   }

@@ -17,9 +17,9 @@ std::size_t count(const ToldStates& told, const std::vector<raft::Member>& voter
   }));
 }
 
-// A row that changed by itself changes what a node has, and not what its log has led to: so of two nodes,
-// too, the one that is right is known. But where most have it wrong, they go on: without them nobody could
-// lead.
+// A row that changes outside the log alters a node's recomputed hash but not its running hash. So even with
+// two nodes, it is clear which one is correct. However, if most voters have wrong rows, no hash counts as
+// correct and those voters keep running, because no leader could be elected without them.
 bool is_right(const chat::StateHash& hash, const ToldStates& told, const std::vector<raft::Member>& voters) {
   const auto was_led_there = [&](const chat::CountedState& state) { return state.kept == hash; };
   const auto has_it = [&](const chat::CountedState& state) { return state.counted == hash; };
@@ -31,7 +31,7 @@ bool is_right(const chat::StateHash& hash, const ToldStates& told, const std::ve
 
 Likeness StateVerdict::of(const chat::CountedState& told) const {
   if (!is_known(told) || (right && told.counted.version != right->version)) {
-    return Likeness::not_counted;  // or not in a way that could be compared
+    return Likeness::not_counted;  // The hash is missing, or has a version that cannot be compared.
   }
   if (right) {
     return told.counted == *right ? Likeness::same : Likeness::differs;

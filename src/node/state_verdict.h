@@ -1,5 +1,9 @@
-// What follows from the hashes that nodes have told of one entry (docs/protocol.md, rule 13): who has what is
-// right, and who has not. Decided by each node for itself, and by all alike. Owned by: nobody. Any thread.
+// Decides, from the hashes that nodes reported for one CompareStates entry, which state is correct and which
+// nodes differ from it (docs/protocol.md, rule 13). Each node runs this function itself, and nodes with the
+// same reports reach the same verdict.
+//
+// A report has two hashes. The running hash is updated as entries are applied, so it describes the rows that
+// the log should have produced. The recomputed hash is calculated from the rows that are actually there.
 #pragma once
 
 #include <map>
@@ -14,13 +18,13 @@ namespace parley::node {
 using ToldStates = std::map<raft::Member, chat::CountedState>;
 
 struct StateVerdict {
-  // What the rows have to be: a majority of the voters was led there by the log, and no fewer than half of
-  // them have it.
+  // The correct hash, if one is known. A majority of the voters reported it as their running hash, and at
+  // least half of the voters recomputed it from their rows.
   std::optional<chat::StateHash> right;
-  // There are differences, and nobody can say who is right.
+  // True if the hashes differ and none of them qualifies as correct.
   bool is_disputed = false;
 
-  // Of one that has told this.
+  // Returns how the state of the node that sent `report` compares with the correct state.
   [[nodiscard]] Likeness of(const chat::CountedState& told) const;
 };
 

@@ -23,7 +23,8 @@ bool ends(const chat::SessionsEnded& ended, const chat::SessionHash& session) {
   return std::ranges::find(ended.sessions, session) != ended.sessions.end();
 }
 
-// Those of `by_account` that an event is for. Of a room and the watches, the shorter list is walked.
+// Calls `visit` for each watch in `by_account` that `event` is addressed to. For an event in a room, it
+// iterates over the room's members or over the watches, whichever list is shorter.
 void for_each_watch(const chat::Event& event, const auto& by_account, const auto& give) {
   const auto give_to = [&](chat::AccountId account) {
     for (auto [it, end] = by_account.equal_range(account); it != end; ++it) {
@@ -222,7 +223,8 @@ void WatchHub::move_waiting() {
   waiting_ = std::move(still);
 }
 
-// All that catch up share one walk over the ring.
+// Delivers missed events from the ring, in one pass for all watches that are catching up, and makes those
+// watches live.
 void WatchHub::catch_up() {
   const std::vector<WatchPtr> catching_up = std::exchange(catching_up_, {});
   if (catching_up.empty()) {
@@ -235,13 +237,14 @@ void WatchHub::catch_up() {
     base::Position first = delivered_;
     for (const WatchPtr& watch : catching_up) {
       if (watch->cursor < ring_.floor()) {
-        check(watch);  // the ring has moved on meanwhile
+        check(watch);  // The ring has dropped events that this watch needs, so it must replay them.
       } else {
         first = std::min(first, watch->cursor);
         departures.copy_from(ring_.departures(), watch->start.account);
       }
     }
-    // Nobody is left to catch up where the ring has moved on beyond what live watches have.
+    // `first` is below the floor only if the ring has moved past `delivered_` and no watch is left to catch
+    // up.
     if (first >= ring_.floor()) {
       events = ring_.after(first);
     }
@@ -280,7 +283,8 @@ void WatchHub::deliver(const std::vector<chat::SharedEvent>& events) {
     return;
   }
   for (const chat::SharedEvent& event : events) {
-    // A session that has ended gets nothing more of a replay either.
+    // The end of a session also reaches watches that are still replaying, so that they receive no further
+    // events.
     const bool ends_sessions = std::holds_alternative<chat::SessionsEnded>(event->what);
     for_each_watch(*event, watches_, [&](Watch& watch) {
       if (watch.stage == WatchStage::live || (ends_sessions && !watch.checked_at.is_none())) {
@@ -290,7 +294,8 @@ void WatchHub::deliver(const std::vector<chat::SharedEvent>& events) {
   }
 }
 
-// The ring has dropped events that live watches were not given yet: they replay them from the state.
+// Handles the case that the ring has dropped events before they were delivered. The live watches then replay
+// those events from the state.
 void WatchHub::fall_back() {
   for (const auto& [account, watch] : watches_) {
     if (watch->stage != WatchStage::live) {
@@ -303,7 +308,7 @@ void WatchHub::fall_back() {
 
 bool WatchHub::give(Watch& watch, const chat::SharedEvent& event) {
   if (const auto* ended = std::get_if<chat::SessionsEnded>(&event->what)) {
-    // What was before the check, the check has seen.
+    // The session check has already accounted for every end up to `checked_at`.
     if (event->position <= watch.checked_at || !ends(*ended, watch.start.session)) {
       return true;
     }
@@ -363,8 +368,9 @@ void WatchHub::beat() {
     if (watch->stage != WatchStage::ended && (present.empty() || present.back() != account)) {
       present.push_back(account);
     }
-    // Who comes with another cluster's position hears of no position of ours before the resync: cut off in
-    // between, it would come again as one of ours, with a position of theirs.
+    // A watch that started with another cluster's position gets no heartbeat before its resync notice. If it
+    // were disconnected in between, the client would resume with this cluster's id and the other cluster's
+    // position.
     if (!watch->is_foreign) {
       heartbeat(*watch);
     }

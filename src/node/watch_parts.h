@@ -1,4 +1,5 @@
-// Private to the watch hub: one watch, and what readers answer about it.
+// Private types of the WatchHub: the state of one watch, and the results that reader threads return about
+// watches.
 #pragma once
 
 #include <atomic>
@@ -12,38 +13,39 @@
 
 namespace parley::node {
 
+// node/watch_hub.h describes how a watch moves through these stages.
 enum class WatchStage : std::uint8_t { waiting, checking, to_replay, replaying, catching_up, live, ended };
 
 struct WatchHub::Watch {
   WatchStart start;
   std::shared_ptr<WatchSink> sink;
-  std::mutex calls;               // held while the sink is called
-  bool is_closed = false;         // guarded by `calls`: no call after it is set
-  std::atomic<bool> gone{false};  // the subscriber has left
+  std::mutex calls;               // Held during each call of the sink.
+  bool is_closed = false;         // Guarded by `sink_mutex`. Once it is set, the sink is not called again.
+  std::atomic<bool> gone{false};  // The subscriber has cancelled the watch.
 
-  // The hub thread alone.
+  // The following fields are used only on the watch thread.
   WatchStage stage = WatchStage::waiting;
-  base::Position cursor;      // given everything up to here
-  base::Position checked_at;  // the session was there as of this position; none: not looked at yet
-  bool has_begun = false;     // its first heartbeat was given
-  bool is_foreign = false;    // of another cluster
+  base::Position cursor;      // The watch has received all its events up to this position.
+  base::Position checked_at;  // The session was valid at this position. None before the first check.
+  bool has_begun = false;     // The first heartbeat has been sent.
+  bool is_foreign = false;    // The start position belongs to another cluster.
 };
 
-// What a reader found out about a watch's session.
+// The result of checking a watch's session on a reader thread.
 struct WatchHub::Checked {
   WatchPtr watch;
-  std::optional<base::Error> error;  // the watch ends
-  base::Position snapshot;
-  base::Position oldest;  // that can be replayed from
+  std::optional<base::Error> error;  // If set, the watch ends with this error.
+  base::Position snapshot;           // The position of the read snapshot that the check used.
+  base::Position oldest;             // The oldest position from which the state can replay events.
 };
 
-// Events of a replay: those after `from`, up to `through`, for all of `watches` (each of which skips what
-// lies before its own cursor).
+// One page of a replay: the events after `from`, up to and including `through`, for all of `watches`. Each
+// watch skips the events up to its own cursor.
 struct WatchHub::Page {
   std::vector<WatchPtr> watches;
   bool is_scan = false;
   base::Position from;
-  std::optional<base::Error> error;  // the watches end
+  std::optional<base::Error> error;  // If set, the watches end with this error.
   bool is_too_old = false;
   std::vector<chat::SharedEvent> events;
   base::Position through;

@@ -1,5 +1,5 @@
-// The part of WatchHub that asks the state: whether a watch's session is there, and for what the ring no
-// longer has.
+// The part of WatchHub that queries the state. It checks the watches' sessions, and replays the events that
+// the ring no longer has.
 #include <algorithm>
 #include <iterator>
 #include <utility>
@@ -13,7 +13,7 @@
 namespace parley::node {
 namespace {
 
-// While so many batches are under way, those who come meanwhile gather to the next.
+// While this many batches of session checks are in flight, further watches accumulate for the next batch.
 constexpr std::size_t kCheckBatches = 2;
 constexpr std::size_t kChecksTogether = 256;
 constexpr std::size_t kReplaysApart = 2;
@@ -75,8 +75,8 @@ void WatchHub::take_checked(const Checked& checked) {
     leave(watch);
     return;
   }
-  // A failed commit has taken the state back: what ends its session up to the cursor may be missing there,
-  // and is never told again.
+  // A failed SQLite commit has rolled the state back to before the watch's cursor. The check may then have
+  // missed the end of the session, whose event will not be published again. So the check is repeated later.
   if (!checked.snapshot.is_none() && checked.snapshot < watch.cursor && !watch.is_foreign) {
     watch.stage = WatchStage::replaying;
     stuck_.push_back(checked.watch);
@@ -120,9 +120,10 @@ void WatchHub::take_checked(const Checked& checked) {
   }
 }
 
-// A scan goes from the farthest of its watches up to the ring, page by page, and takes along whoever waits at
-// a place that it has not passed. Who comes with a place behind it waits for the next scan, so watches that
-// go on coming never keep it from its end; or replays apart, where a scan would cost more.
+// Starts the next pages of replays. A shared scan runs page by page from its oldest cursor up to the ring,
+// and picks up every watch whose cursor it has not passed yet. A watch that arrives with an older cursor
+// waits for the next scan, so that new arrivals cannot keep a scan from finishing. A watch that is too far
+// behind for a scan to pay off is replayed individually.
 void WatchHub::replay() {
   std::erase_if(to_replay_, [this](const WatchPtr& watch) {
     if (watch->stage == WatchStage::to_replay && watch->gone) {
@@ -240,7 +241,7 @@ void WatchHub::take_page(const Page& page) {
       watch->cursor = std::max(watch->cursor, page.through);
     }
     if (page.is_too_old || watch->cursor >= floor) {
-      // The end of its session may lie in what was replayed.
+      // Check the session again, because it may have ended within the replayed range.
       check(watch);
     } else if (page.through > page.from) {
       watch->stage = WatchStage::to_replay;
