@@ -9,7 +9,8 @@ namespace {
 
 constexpr int kRegistrationSetting = 1;
 
-// Each is bounded by itself: no flood of log-ins or guesses pushes out what an admin did.
+// Each category of the audit log has its own size limit, so that a flood of logins or failed logins cannot
+// push out the record of what admins did. The SQL column is called `shelf`.
 enum class Shelf : std::uint8_t { admins = 1, people = 2, guesses = 3 };
 
 Shelf shelf_of(const AuditEntry& entry) {
@@ -20,7 +21,8 @@ Shelf shelf_of(const AuditEntry& entry) {
   return is_of_others || entry.action >= Action::opened_registration ? Shelf::admins : Shelf::people;
 }
 
-// When fewer than `limit` of them will be left; 0: it is so.
+// Given the expiry times of failed logins, returns the time at which fewer than `limit` of them remain.
+// Returns 0 if there are already fewer.
 std::int64_t below_limit_at_ms(const std::vector<std::int64_t>& latest_first_ms, std::size_t limit) {
   return latest_first_ms.size() < limit ? 0 : latest_first_ms[limit - 1];
 }
@@ -57,7 +59,8 @@ std::expected<std::optional<LinkRow>, Verdict> AccessTable::admit(const std::opt
 }
 
 Standing AccessTable::standing(AccountId account) {
-  if (!sql_.has_tables()) {  // as the table will begin
+  // In format 1 the oldest account counts as the admin. The upgrade to format 2 stores the same choice.
+  if (!sql_.has_tables()) {
     Run oldest(oldest_account_);
     return oldest.step() && oldest.id<AccountId>(0) == account ? Standing::admin : Standing::member;
   }
@@ -194,6 +197,7 @@ GuessBudget GuessTable::budget(NameKey name, AccountId account, const std::strin
   const auto of_both = expiries_ms(name, network, now_ms);
   std::int64_t until_ms = below_limit_at_ms(of_both, kGuessesOfNetworkAtName);
   GuessBudget budget{.suspicion = of_both.size()};
+  // The remaining limits apply only if the network is not a known address of the account.
   if (!sql_.first<int>("SELECT 1 FROM home WHERE account = ? AND network = ?", account, network)) {
     const auto at_name = sql_.all<std::int64_t>(
         "SELECT expires_ms FROM guess WHERE name = ? AND expires_ms > ? ORDER BY position DESC", name,

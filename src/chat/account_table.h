@@ -1,5 +1,6 @@
-// Private to chat: accounts, and the clearing up that deleted ones still need. An account that is gone keeps
-// its row (id and name) for those who talked to it; its name is free again.
+// AccountTable stores the accounts, and the progress of the clean-up after each deleted account. A deleted
+// account keeps its row, so that other users' conversations can still show its name, but a new account may
+// take that name. Private to chat, and used only on the thread that owns the Store.
 #pragma once
 
 #include <optional>
@@ -15,16 +16,17 @@ namespace parley::chat {
 struct AccountRow {
   AccountId id;
   std::string name;
-  bool alive = false;
+  bool alive = false;  // False if the account was deleted.
   std::int64_t created_at_unix_ms = 0;
   PasswordVersion password_version;
 };
 
-// Where the clearing up of a deleted account stands.
+// The progress of the clean-up after a deleted account. The clean-up goes through the account's direct
+// conversations twice: first to notify the other account (the "peer") of each, then to erase messages.
 struct Deletion {
   AccountId account;
-  bool told_all = false;  // every peer has its AccountGone; otherwise `after_peer` was the last
-  AccountId after_peer;
+  bool told_all = false;  // Whether every peer has been sent its AccountDeleted event.
+  AccountId after_peer;   // The last peer that the current pass has finished.
 };
 
 class AccountTable {
@@ -42,12 +44,12 @@ class AccountTable {
 
   void put_deletion(const Deletion& deletion);
   void erase_deletion(AccountId id);
-  // The oldest account first.
+  // Returns the unfinished clean-up with the lowest account id.
   [[nodiscard]] std::optional<Deletion> next_deletion();
-  // Kept in memory.
+  // Whether any clean-up is unfinished. The result is cached.
   [[nodiscard]] bool has_deletions();
 
-  // Names after `after` (and not before `from`) in order, at most `limit`.
+  // Returns up to `limit` accounts that are not deleted, in name order. Each name is >= `from` and > `after`.
   [[nodiscard]] std::vector<AccountRow> names_from(const std::string& from, const std::string& after,
                                                    std::size_t limit);
   // Returns the id of the next account after `after`, which may be a deleted account.

@@ -1,5 +1,5 @@
-// Private to chat: fields of our own bytes (details of results and events, page tokens, what digests are made
-// of).
+// Helpers for the chat's own little-endian encodings, which are used in stored results, stored events, page
+// tokens and request digests. Private to chat.
 #pragma once
 
 #include <concepts>
@@ -12,7 +12,7 @@
 
 namespace parley::chat {
 
-// Ids, as their number (32 bits) and then each (64 bits).
+// Appends the number of ids (32 bits), followed by each id (64 bits).
 template <class Id>
 void append_ids(std::string& out, const std::vector<Id>& ids) {
   base::append_le(out, static_cast<std::uint32_t>(ids.size()));
@@ -21,7 +21,8 @@ void append_ids(std::string& out, const std::vector<Id>& ids) {
   }
 }
 
-// After the first field that is not there, all are zero and failed() says so.
+// Reads consecutive fields from a byte string. Once a read runs past the end, that read and all later reads
+// return zero or empty values, and failed() returns true.
 class ByteReader {
  public:
   explicit ByteReader(std::string_view bytes) : rest_(bytes) {}
@@ -31,7 +32,7 @@ class ByteReader {
     const std::string_view raw = take_bytes(sizeof(T));
     return raw.empty() ? T{} : base::read_le<T>(raw, 0);
   }
-  // Of append_ids.
+  // Reads a list that append_ids() wrote.
   template <class Id>
   std::vector<Id> take_ids() {
     std::vector<Id> ids;

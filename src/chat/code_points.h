@@ -1,4 +1,4 @@
-// Private to chat: UTF-8 text as a sequence of Unicode code points.
+// Helpers that treat UTF-8 text as a sequence of Unicode code points. Private to chat.
 #pragma once
 
 #include <utf8proc.h>
@@ -16,11 +16,12 @@ namespace parley::chat {
 using Char = utf8proc_int32_t;
 using Chars = std::vector<Char>;
 
-// Options of chars_of(): compatibility decomposition (NFKD) and case folding, without invisible characters.
+// Options for decode_utf8(): apply compatibility decomposition (NFKD) and case folding, and drop invisible
+// characters.
 inline constexpr unsigned kFolded =
     UTF8PROC_DECOMPOSE | UTF8PROC_COMPAT | UTF8PROC_CASEFOLD | UTF8PROC_IGNORE;
 
-// Returns no characters if `text` is not valid UTF-8.
+// Returns an empty list if `text` is not valid UTF-8.
 [[nodiscard]] inline Chars chars_of(std::string_view text, unsigned options = 0) {
   Chars chars(text.size());
   for (bool has_fitted = false; !has_fitted;) {

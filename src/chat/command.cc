@@ -1,4 +1,4 @@
-// What can be said of a command without a state: its parts, its format, whether it is well formed.
+// The functions on commands that need no state: validation, access to common fields, and the required format.
 #include "chat/command.h"
 
 #include <algorithm>
@@ -16,18 +16,20 @@ namespace {
 
 constexpr std::size_t kMaxPasswordHashBytes = 256;
 constexpr std::size_t kMaxAddressBytes = 512;
-constexpr std::size_t kMaxKeyBytes = 4'096;  // one character may fold to 18
+constexpr std::size_t kMaxKeyBytes = 4'096;  // Case folding can expand one character to 18.
 constexpr std::size_t kCharBytes = 4;
 constexpr std::array<std::uint32_t, 4> kNewestCommandByFormat = {13, 27, 32, 34};
 static_assert(kNewestCommandByFormat.back() == kNewestCommand);
 
-// An id is a position, and SQLite's integers are signed.
+// Ids are positions, and must fit into SQLite's signed 64-bit integers.
 bool is_id_or_none(IsId auto id) { return std::in_range<std::int64_t>(id.value()); }
 bool is_id(IsId auto id) { return !id.is_none() && is_id_or_none(id); }
 bool is_text(const std::string& text, std::size_t max_bytes) {
   return text.size() <= max_bytes && is_utf8(text);
 }
 
+// Walks a command and all its nested fields, and runs the check() overload of each type that has one. Keeps
+// the first problem that it finds.
 class FormCheck {
  public:
   template <class T>
@@ -56,7 +58,7 @@ class FormCheck {
     need(is_text(text, kCharBytes * base::kMaxLineChars), "a wrong line");
   }
 
-  // Fields, wherever they stand.
+  // Checks for field types. They apply to every command that has a field of the type.
   void check(const RequestKey& key) { need(!key.id.is_none(), "no request id"); }
   void check(const Authority& who) { need(!who.account.is_none(), "an authority without account"); }
   void check(const SessionHash& session) { need(!session.is_none(), "no session"); }
@@ -104,7 +106,7 @@ class FormCheck {
     }
   }
 
-  // Commands, beyond that.
+  // Additional checks for individual commands.
   void check(const CreateAccount& c) {
     need(is_name(c.name), "an account without name");
     need(c.origin || !c.invitation, "an invitation without origin");
@@ -161,6 +163,8 @@ class FormCheck {
   const char* flaw_ = nullptr;
 };
 
+// Returns the command's field of type `Part` or std::optional<Part>, or nullptr if the command has no such
+// value.
 template <class Part>
 const Part* part_of(const Command& command) {
   const Part* found = nullptr;

@@ -1,5 +1,9 @@
-// Commands: what the log carries to the state machine, one command an entry. Everything that is random or
-// costly (ids, token hashes, argon2id) was done before the proposal. Owned by: nobody, values. Any thread.
+// The commands that the log carries to the state machine, one in each entry. Applying a command must be
+// deterministic and cheap, so all random or expensive work (request ids, token hashes, argon2id) is done
+// before the command is proposed.
+//
+// The structs mirror the messages in command.proto, where some of them keep an older name.
+// chat/command_fields.h lists their fields in wire order.
 #pragma once
 
 #include <cstdint>
@@ -19,15 +23,17 @@
 
 namespace parley::chat {
 
-// Names a write for retries (docs/api.md, Retries). The digest is of the request without passwords, in the
-// canonical form that chat/request_digest.h defines: the same id with another digest is INVALID_ARGUMENT.
+// Identifies a write, so that a retry can be recognized (docs/api.md, Retries). The digest covers the
+// request's content without passwords (chat/request_digest.h). Reusing an id with a different digest is
+// refused with INVALID_ARGUMENT.
 struct RequestKey {
   base::RequestId id;
   std::uint64_t content_digest = 0;
   bool operator==(const RequestKey&) const = default;
 };
 
-// Who asks. Checked again at apply (rule 4).
+// The account and session on whose behalf a command runs. The state machine checks the session again when it
+// applies the command (rule 4).
 struct Authority {
   AccountId account;
   SessionHash session;
@@ -36,15 +42,16 @@ struct Authority {
 
 struct CreateAccount {
   RequestKey request;
-  std::string name;           // folded to lower case
-  std::string password_hash;  // libsodium's argon2id string
+  std::string name;           // In lower case.
+  std::string password_hash;  // In libsodium's string format for argon2id.
   SessionHash session;
   std::optional<Origin> origin;
   std::optional<LinkHash> invitation;
   bool operator==(const CreateAccount&) const = default;
 };
-// The password was checked against this version. The API gives a log-in no request_id; the node makes one for
-// each attempt all the same, so that the same bytes proposed twice never bring an ended session back.
+// Opens a session. The password was verified before the proposal, against version `checked_version`. The API
+// has no request id for a login, so the node generates one for each attempt. Otherwise a duplicate of this
+// entry could reopen a session that has since ended.
 struct LogIn {
   RequestKey request;
   AccountId account;
@@ -77,15 +84,15 @@ struct DeleteAccount {
 struct SendMessage {
   RequestKey request;
   Authority authority;
-  std::string recipient;   // folded to lower case
-  AccountId recipient_id;  // none: whoever has the name
+  std::string recipient;   // In lower case.
+  AccountId recipient_id;  // If set, the name must still belong to this account (rule 17).
   std::string body;
-  RoomId room;  // instead of a recipient
+  RoomId room;  // Set instead of `recipient` for a message to a room.
   MessageId reply_to;
-  std::vector<FileId> files;  // with them the body may be empty
+  std::vector<FileId> files;  // The body may be empty if there are files.
   bool operator==(const SendMessage&) const = default;
 
-  // The oldest that knows it.
+  // Returns the oldest state format that supports all the fields in use.
   [[nodiscard]] StateFormat format() const {
     if (!files.empty()) {
       return StateFormat::files;
@@ -96,26 +103,27 @@ struct SendMessage {
 struct MarkRead {
   RequestKey request;
   Authority authority;
-  std::vector<MessageId> message_ids;  // 1 to kMaxIdsPerRequest, each once
+  std::vector<MessageId> message_ids;  // Between 1 and base::kMaxIdsPerRequest distinct ids.
   bool operator==(const MarkRead&) const = default;
 };
+// Deletes direct messages from the caller's own view. The other account still sees them.
 struct DeleteMessages {
   RequestKey request;
   Authority authority;
   std::vector<MessageId> message_ids;
   bool operator==(const DeleteMessages&) const = default;
 };
-// A bounded step of clearing up: rows of deleted accounts, expired sessions, forgotten results (rule 9).
-// Proposed by the leader's node while StateMachine::has_sweep_work, one in flight, and only while no client's
-// write waits.
+// Does a bounded amount of clean-up, such as deleting expired sessions, old stored results and the rows of
+// deleted accounts (rule 9). The leader proposes one Sweep at a time while StateMachine::has_sweep_work() is
+// true, and gives priority to clients' writes.
 struct Sweep {
   bool operator==(const Sweep&) const = default;
 };
-// Lets cluster time pass when something is due and nobody writes.
+// Advances cluster time. The leader proposes a Tick when something is due to expire and no client is writing.
 struct Tick {
   bool operator==(const Tick&) const = default;
 };
-// A node's addresses, so that everybody (and every client) can be told them.
+// Stores a node's addresses in the state, so that other nodes and clients can look them up.
 struct AnnounceNode {
   base::NodeId node;
   base::Incarnation incarnation;
@@ -124,30 +132,36 @@ struct AnnounceNode {
   std::string http_address;
   bool operator==(const AnnounceNode&) const = default;
 };
-// The session was used: it lives on from now, unless it has ended, or was renewed less than a day ago.
+// Restarts the lifetime of a session that is in use. Has no effect if the session has ended, or if it was
+// opened or renewed less than a day ago.
 struct RenewSession {
   static constexpr std::uint32_t kNumber = 12;
   Authority authority;
   bool operator==(const RenewSession&) const = default;
 };
 
-// All nodes compare what they have as of this entry (rule 13). It changes no row.
+// Makes all nodes compare their state hashes as of this entry (rule 13). Changes no rows.
 struct CompareStates {
   static constexpr std::uint32_t kNumber = 13;
   bool operator==(const CompareStates&) const = default;
 };
 
-// Stands in for the command that the right password would have led to, with its request and authority. Both
-// take one way through the log, so nobody learns that a guess was wrong before it is counted (rule 18).
+// Records a failed login. It is proposed instead of the command that the correct password would have
+// produced, and carries that command's request key and principal. Correct and wrong passwords thus both go
+// through the log, and a caller cannot learn that a password was wrong before the failure is counted (rule
+// 18).
 struct WrongPassword {
   RequestKey request;
   std::optional<Authority> authority;
   Origin origin;
   NameKey name;
-  AccountId account;             // none: nobody has the name
-  bool is_for_deletion = false;  // which a full disk lets through
+  AccountId account;  // None if no account has the name.
+  // Whether this command replaces a DeleteAccount. If so, it is also accepted while the disk is nearly full,
+  // as the DeleteAccount would have been.
+  bool is_for_deletion = false;
   bool operator==(const WrongPassword&) const = default;
 };
+// Sets a new password with a password reset link.
 struct ResetPassword {
   RequestKey request;
   Origin origin;
@@ -156,13 +170,14 @@ struct ResetPassword {
   bool operator==(const ResetPassword&) const = default;
 };
 
-// What admins do. Without an authority it is the operator's word.
+// The next five commands are for admins. If `principal` is absent, the command comes from the operator, who
+// has the rights of an admin.
 struct EndSessions {
   RequestKey request;
   std::optional<Authority> authority;
   Origin origin;
-  std::optional<Whom> whom;          // nothing: oneself, as everybody may
-  std::optional<SessionId> session;  // nothing: all but the authority's
+  std::optional<Whom> whom;          // If absent, the caller's own account, which needs no admin rights.
+  std::optional<SessionId> session;  // If absent, all sessions end except the caller's current one.
   bool operator==(const EndSessions&) const = default;
 };
 struct SetRegistration {
@@ -177,7 +192,7 @@ struct MakeLink {
   std::optional<Authority> authority;
   Origin origin;
   LinkHash hash;
-  std::optional<Whom> resets;  // nothing: an invitation
+  std::optional<Whom> resets;  // The account whose password the link resets. Absent for an invitation.
   std::uint32_t uses = 1;
   std::uint32_t days = 1;
   bool operator==(const MakeLink&) const = default;
@@ -232,11 +247,12 @@ struct ChangeMembers {
   std::vector<AccountId> accounts;
   bool operator==(const ChangeMembers&) const = default;
 };
+// Sets the caller's own read position or mute setting in a room. This is `set_seat` in command.proto.
 struct SetSeat {
   RequestKey request;
   Authority authority;
   RoomId room;
-  std::optional<MessageId> read_up_to;  // none: all
+  std::optional<MessageId> read_up_to;  // A none id marks all messages as read.
   std::optional<bool> muted;
   bool operator==(const SetSeat&) const = default;
 };
@@ -245,7 +261,7 @@ struct ChangeMessage {
   Authority authority;
   MessageId message;
   MessageChange change{};
-  std::string text;  // the new body, or the emoji
+  std::string text;  // The new body for an edit, or the emoji for a reaction.
   bool operator==(const ChangeMessage&) const = default;
 };
 struct SetProfile {
@@ -256,14 +272,16 @@ struct SetProfile {
   bool operator==(const SetProfile&) const = default;
 };
 
+// Begins an upload, and reserves space for the whole file.
 struct CreateFile {
   RequestKey request;
   Authority authority;
   FileLabel label;
   bool operator==(const CreateFile&) const = default;
 };
-// Once before its bytes go to any disk, and once when a majority has them (rule 20). Twice is as good as
-// once.
+// Records the hash of a chunk. It is proposed twice for each chunk (rule 20): before the bytes are written to
+// any disk, and again with `is_stored` once a majority of the voters has them. The command is idempotent, so
+// it needs no request key.
 struct NoteChunk {
   Authority authority;
   FileId file;
@@ -282,8 +300,8 @@ struct DeleteFile {
 struct SetPicture {
   RequestKey request;
   Authority authority;
-  RoomId room;  // none: one's own
-  FileId file;  // none: no picture
+  RoomId room;  // None sets the caller's profile picture.
+  FileId file;  // None removes the picture.
   bool operator==(const SetPicture&) const = default;
 };
 struct SetFileLimits {
@@ -307,13 +325,13 @@ struct DeleteAccountFiles {
   RequestKey request;
   std::optional<Authority> authority;
   Origin origin;
-  Whom owner;                  // with an id, this may be a deleted account
-  FileId file;                 // if set, only this file is deleted
-  bool includes_sent = false;  // also deletes the files that messages and pictures use
+  Whom owner;                  // If it has an id, this may be a deleted account.
+  FileId file;                 // If set, only this file is deleted.
+  bool includes_sent = false;  // Whether to delete the files that messages and pictures use, too.
   bool operator==(const DeleteAccountFiles&) const = default;
 };
 
-// In the order of their numbers, from 1.
+// The order must match command.proto: a command's field number there is its index here plus 1.
 using Command =
     std::variant<CreateAccount, LogIn, LogOut, ChangePassword, DeleteAccount, SendMessage, MarkRead,
                  DeleteMessages, Sweep, Tick, AnnounceNode, RenewSession, CompareStates, WrongPassword,
@@ -321,29 +339,31 @@ using Command =
                  UpdateRoom, JoinOrLeave, ChangeMembers, SetSeat, ChangeMessage, SetProfile, CreateFile,
                  NoteChunk, DeleteFile, SetPicture, SetFileLimits, RaiseFormat, DeleteAccountFiles>;
 
-// The number (parley.internal.v1.Command) of the newest command. A node that meets one that it does not know
-// stops applying: so each says in its Hello what it knows, and a command is proposed only once all members
-// know it (node::NodeStatus::newest_common_command).
+// The number of the newest command in command.proto. A node stops applying when it encounters a command that
+// it does not support. Each node therefore sends this number in its Hello, and a command is proposed only
+// once all members support it (see node::NodeStatus).
 inline constexpr std::uint32_t kNewestCommand = std::variant_size_v<Command>;
 
-// The first command that needs a format brings the state to it, on every node at the same position (rule 19).
+// Returns the state format that the command needs. Applying the command raises an older state to this format,
+// which therefore happens at the same position on every node (rule 19).
 [[nodiscard]] StateFormat format_of(const Command& command);
-// Who knows this command knows the format.
+// Returns the number of the newest command in `format`. A node that supports that command supports the
+// format.
 [[nodiscard]] std::uint32_t newest_command_of(StateFormat format);
 
-// The bytes of a log entry (parley.internal.v1.Command). Stops the process if the command breaks a limit of
-// the format (well_formed): the service has refused that, and no node could apply it.
+// Serializes the command as a parley.internal.v1.Command. Aborts the process if check_well_formed() fails:
+// the service should have refused such a request, and no node could apply the command.
 [[nodiscard]] std::string encode(const Command& command);
 
-// Foreign bytes; the error says what was wrong. What does not decode is a command of a newer format, not of
-// ours.
+// Parses and validates untrusted bytes. On failure, returns a description of the problem. Callers treat an
+// undecodable command as one from a newer release.
 [[nodiscard]] std::expected<Command, std::string> decode_command(std::string_view bytes);
 
-// What the format demands of every command: lengths, limits, ids that are not none. The error says what was
-// wrong.
+// Checks the requirements that do not depend on the state, such as lengths, limits and mandatory ids. On
+// failure, returns a description of the first problem.
 [[nodiscard]] std::expected<void, std::string> well_formed(const Command& command);
 
-// The request's key, authority and origin, for the commands that carry one.
+// These functions return nullptr if the command does not carry the field.
 [[nodiscard]] const RequestKey* request_key(const Command& command);
 [[nodiscard]] const Authority* authority(const Command& command);
 [[nodiscard]] const Origin* origin(const Command& command);

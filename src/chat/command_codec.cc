@@ -1,3 +1,5 @@
+// Converts commands to and from their protobuf encoding in the log. Implements encode() and decode_command()
+// from chat/command.h.
 #include <google/protobuf/arena.h>
 #include <google/protobuf/unknown_field_set.h>
 
@@ -18,14 +20,15 @@ namespace pb = ::parley::internal::v1;
 using Wire = google::protobuf::Message;
 using WireField = google::protobuf::FieldDescriptor;
 
-constexpr std::size_t kArenaBytes = 2048;  // holds a command but for its texts
+constexpr std::size_t kArenaBytes = 2048;  // Enough for a decoded command, apart from its strings.
 
 static_assert(RenewSession::kNumber == pb::Command::kRenewSessionFieldNumber);
 static_assert(CompareStates::kNumber == pb::Command::kCompareStatesFieldNumber);
 
 std::string to_text(const IsBytes auto& value) { return {value.bytes.begin(), value.bytes.end()}; }
 
-// A field of another type than command.proto says ends the process.
+// Sets field `number` of `out` by reflection. Aborts the process if `T` does not match the field's type in
+// command.proto.
 template <class T>
 void put(Wire& out, int number, const T& value) {
   const WireField* const field = out.GetDescriptor()->FindFieldByNumber(number);
@@ -56,7 +59,7 @@ void put(Wire& out, int number, const T& value) {
   }
 }
 
-// Most commands are sends: they do without reflection.
+// Most commands are SendMessage, so this fast path avoids reflection.
 void put_send(pb::SendMessage& out, const SendMessage& send) {
   out.mutable_request()->set_id(to_text(send.request.id));
   out.mutable_request()->set_content_digest(send.request.content_digest);
@@ -72,7 +75,7 @@ void put_send(pb::SendMessage& out, const SendMessage& send) {
   }
 }
 
-// Takes the parts of a decoded message; the first one that is wrong is remembered.
+// Converts a parsed protobuf message to a Command, and keeps the first error that occurs.
 class Decoder {
  public:
   Command take_any(const pb::Command& from) {
@@ -151,7 +154,8 @@ class Decoder {
     }
     std::memcpy(to.bytes.data(), from.data(), from.size());
   }
-  // A field of a newer format: its meaning is not ours to leave out.
+  // Rejects unknown fields. They come from a newer format, and ignoring them would change the command's
+  // meaning.
   void known(const Wire& from) {
     if (!from.GetReflection()->GetUnknownFields(from).empty()) {
       fail("a field that this version does not know");

@@ -1,5 +1,6 @@
-// Private to chat: the fields of each command, in the order of their numbers in command.proto, from 1. Codec,
-// form and digest all go by these lists.
+// Lists the fields of each command and nested struct. Serialization, validation and the request digest all
+// iterate over these lists. The order must match command.proto, in which a list's first field has number 1,
+// its second has number 2, and so on. Private to chat.
 #pragma once
 
 #include <concepts>
@@ -88,7 +89,7 @@ auto fields(Is<DeleteAccountFiles> auto& c) {
   return std::tie(c.request, c.authority, c.origin, c.owner, c.file, c.includes_sent);
 }
 
-// The kinds of fields, beside texts and numbers.
+// Concepts that classify the field types other than strings and numbers.
 template <class T>
 concept HasFields = requires(T& value) { fields(value); };
 template <class T>

@@ -1,4 +1,5 @@
-// The chat's errors that more than one place gives, worded once. Owned by: nobody. Any thread.
+// Constructs the errors that several parts of the code return, so that each error is worded in only one
+// place.
 #pragma once
 
 #include <string>
@@ -8,20 +9,21 @@
 
 namespace parley::chat {
 
-// One and the same for an unknown name and a wrong password.
+// An unknown account name and a wrong password deliberately produce the same error.
 [[nodiscard]] base::Error wrong_name_or_password();
-// A token that this cluster does not know, or whose session has ended or expired.
+// The token does not belong to this cluster, or its session has ended or expired.
 [[nodiscard]] base::Error session_ended();
 [[nodiscard]] base::Error account_not_found(std::string_view field = "name");
 [[nodiscard]] base::Error recipient_not_found();
 [[nodiscard]] base::Error conversation_not_found();
-// ListMessages takes one of the two.
+// A ListMessages request specified both a peer and a conversation id.
 [[nodiscard]] base::Error both_peer_and_conversation();
-// The same request_id with another content (for CreateAccount also: with another password).
+// The request id was already used for a request with different content. For CreateAccount, a different
+// password also counts.
 [[nodiscard]] base::Error request_id_reused();
-// A page token of another account, query or cluster, or garbage.
+// The page token is malformed, or was issued for another account, query or cluster.
 [[nodiscard]] base::Error bad_page_token();
-// The state file of this node cannot be read; another node may answer.
+// This node cannot read its state file. Another node may be able to serve the request.
 [[nodiscard]] base::Error state_unreadable(std::string_view why);
 
 }  // namespace parley::chat

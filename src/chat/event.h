@@ -1,5 +1,6 @@
-// Events: what apply tells the watchers of this node, in order of position, at most one for each watcher and
-// position. Owned by: made by the apply thread; values afterwards.
+// The events that the state machine produces for this node's watchers. Events are ordered by position, and a
+// watcher is shown at most one event for each position. A SharedEvent is immutable, so any thread may read
+// it.
 #pragma once
 
 #include <algorithm>
@@ -15,10 +16,11 @@
 namespace parley::chat {
 
 struct MessageSent {
-  Message message;  // request_id filled; only the author's streams show it
+  Message message;  // Includes the request id, which must be shown only to the author.
   bool operator==(const MessageSent&) const = default;
 };
-// For `account`: the ids among its messages, received (it is the reader) or sent (somebody else read them).
+// Messages were marked as read. The reader's event lists all of them. Each sender's event lists only the
+// messages of that sender.
 struct MessagesRead {
   std::vector<MessageId> message_ids;
   std::string reader_name;
@@ -33,7 +35,8 @@ struct AccountGone {
   std::string name;
   bool operator==(const AccountGone&) const = default;
 };
-// Not shown: ends the watches of these sessions (empty: of all sessions of the account but `kept`).
+// An internal event that is never sent to clients. It ends the watches of `sessions`. If that list is empty,
+// it ends the watches of all the account's sessions except `kept`.
 struct SessionsEnded {
   std::vector<SessionHash> sessions;
   SessionHash kept;
@@ -55,28 +58,31 @@ struct RoomChanged {
   FileId picture;
   bool operator==(const RoomChanged&) const = default;
 };
+// A member's own read position or mute setting has changed. Only that member receives the event.
 struct SeatChanged {
   RoomId room;
   MessageId read_up_to;
   bool is_muted = false;
   bool operator==(const SeatChanged&) const = default;
 };
-// For everybody.
+// Every account receives this event.
 struct ProfileChanged {
   Profile profile;
   bool operator==(const ProfileChanged&) const = default;
 };
 
-// A room's members by account id. All its events share the list until it changes: none costs a step per
-// member.
+// The part of a room membership that decides which of the room's events the member receives.
 struct Listener {
   AccountId account;
-  Position since;
-  MessageId reads_after;
+  Position since;         // The position at which the account joined.
+  MessageId reads_after;  // The member sees only messages with a higher id.
   bool operator==(const Listener&) const = default;
 };
+// A room's members, sorted by account id. All events of a room share one list until the membership changes,
+// so the cost of creating an event does not depend on the number of members.
 using Listeners = Shared<std::vector<Listener>>;
 
+// Returns nullptr if `account` is not in the list.
 [[nodiscard]] inline const Listener* find_listener(const Listeners& all, AccountId account) {
   const auto found = std::ranges::lower_bound(*all, account, {}, &Listener::account);
   return found != all->end() && found->account == account ? &*found : nullptr;
@@ -84,13 +90,13 @@ using Listeners = Shared<std::vector<Listener>>;
 
 struct Event {
   Position position;
-  std::vector<AccountId> audience;  // whose watchers get it
-  AccountId author;                 // whose own streams show request_id
+  std::vector<AccountId> audience;  // The accounts whose watchers receive the event.
+  AccountId author;                 // Only this account's watchers are shown `request_id`.
   std::string request_id;
   std::variant<MessageSent, MessagesRead, MessagesDeleted, AccountGone, SessionsEnded, MessageChanged,
                RoomChanged, SeatChanged, ProfileChanged>
       what;
-  Listeners room;  // instead of an audience
+  Listeners room;  // Set instead of `audience` if the event goes to a room's members.
   bool operator==(const Event&) const = default;
 
   [[nodiscard]] bool is_for_everybody() const { return std::holds_alternative<ProfileChanged>(what); }

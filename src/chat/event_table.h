@@ -1,5 +1,7 @@
-// Private to chat: the events that no message row tells: all but sends. Bounded,
-// replicated, so that the horizon of a replay is the same on every node.
+// EventTable stores recent events, so that they can be replayed to a watch that resumes. It does not store
+// MessageSent events, which are rebuilt from the message rows. The table is bounded and replicated, so a
+// replay reaches equally far back on every node. Private to chat, and used only on the thread that owns the
+// Store.
 #pragma once
 
 #include <optional>
@@ -15,9 +17,11 @@
 
 namespace parley::chat {
 
-// One command's event as it is kept; it becomes one Event for each different content that somebody sees.
+// The stored form of one command's event. expand_event() turns a record into several Events if different
+// accounts must see different content.
 struct EventRecord {
-  // Whose messages were read: nobody, where the sender does not see them any more.
+  // The messages of one sender that were marked as read. `sender` is none for messages that their sender no
+  // longer sees.
   struct ReadOf {
     AccountId sender;
     std::vector<MessageId> ids;
@@ -31,7 +35,8 @@ struct EventRecord {
   struct Gone {
     std::vector<AccountId> told;
   };
-  // These three are shown with what the rows say by then: so no event keeps a text that was deleted.
+  // The next three payloads hold no message text, room name or profile text. Their events are filled in from
+  // the current rows, so that a replay cannot reveal text that has since been deleted.
   struct OfMessage {
     MessageId message;
     MessageChange change{};
@@ -45,7 +50,7 @@ struct EventRecord {
   struct OfProfile {};
 
   Position position;
-  AccountId author;  // who did it, or the account that is gone
+  AccountId author;  // The account that caused the event, or the account that was deleted.
   base::RequestId request_id;
   std::variant<Read, Deleted, Gone, OfMessage, OfRoom, SeatChanged, OfProfile> what;
 };
@@ -54,13 +59,14 @@ class EventTable {
  public:
   explicit EventTable(SQLite::Database& db);
 
-  // The size of its details.
+  // Returns the size in bytes of the record's encoded payload.
   [[nodiscard]] std::int64_t insert(const EventRecord& record);
   struct Dropped {
     Position position;
     std::int64_t size_bytes = 0;
   };
   [[nodiscard]] std::optional<Dropped> drop_oldest();
+  // Returns up to `limit` records with a position in (after, until], oldest first.
   [[nodiscard]] std::vector<EventRecord> between(Position after, Position until, std::size_t limit);
 
  private:

@@ -7,10 +7,11 @@
 namespace parley::chat {
 namespace {
 
-// Rows of `setting`; 1 is the registration.
+// The ids of the file limits in table `setting`. Id 1 is the registration setting.
 constexpr std::array<std::pair<int, std::uint64_t FileLimits::*>, 3> kLimitSettings = {
     {{2, &FileLimits::file_bytes}, {3, &FileLimits::account_bytes}, {4, &FileLimits::cluster_bytes}}};
-constexpr AccountId kWholeCluster;  // in `space`, from the first file on
+// The key of the cluster's total in table `space`. That row exists once the first file has been created.
+constexpr AccountId kWholeCluster;
 
 }  // namespace
 
@@ -58,7 +59,7 @@ std::optional<std::int64_t> FileTable::first_expiry_ms() {
 }
 
 std::size_t FileTable::erase_expired(std::int64_t now_ms, std::size_t budget) {
-  constexpr std::size_t kRowsOfFile = 4;  // marked, two of space, erased
+  constexpr std::size_t kRowsOfFile = 4;  // Marking the file, two rows of `space`, and erasing the file.
   std::size_t rows = 0;
   while (rows + kRowsOfFile < budget && first_expiry_ms().value_or(INT64_MAX) <= now_ms) {
     const FileRow row = *sql_.first<FileRow>("SELECT * FROM file WHERE uses = 0 ORDER BY expires_ms, id");

@@ -1,5 +1,5 @@
-// The words of files. The state knows a file's chunks by their hashes; the bytes are blobs (docs/files.md).
-// Owned by: nobody, values. Any thread.
+// Value types for uploaded files. The state holds only the hashes of a file's chunks. The bytes are stored
+// separately, as blobs (docs/files.md).
 #pragma once
 
 #include <algorithm>
@@ -13,15 +13,16 @@
 
 namespace parley::chat {
 
-// Counts a file's chunks from 1. None: its preview.
+// A file's chunks are numbered from 1. Number 0 (none) stands for the file's preview image.
 using ChunkNumber = base::StrongId<struct ChunkNumberTag, std::uint32_t>;
 
+// Returns the number of the chunk that contains the byte at `offset_bytes`.
 [[nodiscard]] inline ChunkNumber chunk_at(std::uint64_t offset_bytes) {
   return ChunkNumber(
       static_cast<std::uint32_t>(1 + std::min(offset_bytes, base::kMaxFileBytes) / base::kChunkBytes));
 }
 
-// 0: it has no such chunk.
+// Returns the size that the chunk must have, or 0 if the file has no such chunk.
 [[nodiscard]] inline std::uint64_t bytes_of_chunk(const FileLabel& file, ChunkNumber number) {
   if (number.is_none()) {
     return file.preview_bytes;
@@ -30,13 +31,15 @@ using ChunkNumber = base::StrongId<struct ChunkNumberTag, std::uint32_t>;
   return std::min(base::kChunkBytes, file.size_bytes - before_bytes);
 }
 
-// What browsers draw without running anything. Apply asks, so the list stays as it is.
+// Whether browsers can display this media type without running any code. The state machine calls this
+// function, so changing the list would change the meaning of existing logs.
 [[nodiscard]] inline bool is_picture(std::string_view type) {
   return type == "image/png" || type == "image/jpeg" || type == "image/gif" || type == "image/webp" ||
          type == "image/avif";
 }
 
-// Until an admin sets them; constants of the format.
+// The size limits for one file, for all files of an account, and for all files of the cluster. The defaults
+// apply until an admin sets other limits. They are part of the state format, and must not change.
 struct FileLimits {
   std::uint64_t file_bytes = 25'000'000;
   std::uint64_t account_bytes = 5'000'000'000;
@@ -58,7 +61,8 @@ struct OwnedFile {
 struct FileView {
   File file;
   bool is_complete = false;
-  std::uint64_t written_bytes = 0;  // without a gap
+  // How many bytes are stored from the start of the file, up to the first gap.
+  std::uint64_t written_bytes = 0;
 };
 
 // A file as an admin sees it.
@@ -66,7 +70,7 @@ struct AccountFile {
   FileId id;
   FileLabel label;
   bool is_complete = false;
-  std::uint32_t uses = 0;  // by messages and pictures
+  std::uint32_t uses = 0;  // The number of messages and pictures that use the file.
 };
 
 // The file space that one account uses.

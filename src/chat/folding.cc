@@ -15,12 +15,12 @@ namespace {
 constexpr Char kAsEmoji = 0xfe0f;
 constexpr Char kKeycap = 0x20e3;
 
-// With the vowel points of Hebrew and Arabic, which most writers leave out.
+// Besides combining accents, this includes the vowel points of Hebrew and Arabic, which most writers omit.
 bool is_accent(Char c) {
   return is_within(c, {{0x300, 0x36f}, {0x591, 0x5bd}, {0x5c1, 0x5c2}, {0x640, 0x640}, {0x64b, 0x65f}});
 }
 
-// It breaks the line, or reorders its neighbours.
+// Matches control characters, line and paragraph separators, and bidirectional overrides.
 bool is_control(Char c) {
   return is_within(c, {{0, 0x1f}, {0x7f, 0x9f}, {0x2028, 0x202e}, {0x2066, 0x2069}});
 }
@@ -45,7 +45,8 @@ Char known_or_stand_in(Char c) {
                                                                                             : c;
 }
 
-// Letters whose stroke is no accent to Unicode.
+// Maps letters such as ø and ł to their base letter. Unicode does not decompose them into a letter and an
+// accent.
 Char without_stroke(Char c) {
   constexpr std::u32string_view kWith = U"øłđħı";
   constexpr std::string_view kWithout = "oldhi";
@@ -67,12 +68,15 @@ std::string_view without_front(std::string_view text, std::string_view front) {
   return base::trimmed(text.substr(text.starts_with(front) ? front.size() : 0));
 }
 
+// Folds `name` and collapses its spaces. Turkish has a dotted and a dotless i with their own capitals, so all
+// four become "i": U+0131 is the dotless i, and U+0307 is the dot that remains after folding the dotted
+// capital.
 std::string key_of(std::string_view name) {
   std::string key;
   for (const Char c : chars_of(name, kFolded)) {
     if (utf8proc_category(c) == UTF8PROC_CATEGORY_ZS) {
       end_word(key);
-    } else if (c != 0x307 || !key.ends_with('i')) {  // Turkish has two i, and other capitals for them
+    } else if (c != 0x307 || !key.ends_with('i')) {
       append_char(key, c == 0x131 ? 'i' : c);
     }
   }
@@ -145,7 +149,8 @@ base::Result<std::string> check_emoji(std::string_view text) {
   }
   std::string emoji;
   append_char(emoji, chars.front());
-  if (utf8proc_charwidth(chars.front()) < 2) {  // else it is one by itself
+  // A wide character is shown as an emoji even without the selector.
+  if (utf8proc_charwidth(chars.front()) < 2) {
     append_char(emoji, kAsEmoji);
   }
   return emoji;
@@ -155,8 +160,8 @@ std::string letters_of(std::string_view text) {
   std::string letters;
   for (const Char c : chars_of(text, kFolded)) {
     const auto category = utf8proc_category(c);
-    const bool is_letter =
-        category >= UTF8PROC_CATEGORY_LU && category <= UTF8PROC_CATEGORY_NO;  // or mark, or digit
+    // This range of categories covers letters, marks and numbers.
+    const bool is_letter = category >= UTF8PROC_CATEGORY_LU && category <= UTF8PROC_CATEGORY_NO;
     if ((is_letter || is_pictograph(c)) && !is_accent(c)) {
       append_char(letters, without_stroke(c));
     }

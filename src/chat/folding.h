@@ -1,5 +1,8 @@
-// Text in any script: what may be a name, and what counts as the same. Never called by apply: the tables of
-// Unicode differ between machines. All text is UTF-8. Owned by: nobody. Any thread.
+// Validates and normalizes Unicode text: room names, display names, file names and emoji. All input must be
+// valid UTF-8.
+//
+// The state machine must never call these functions, because different nodes may have different versions of
+// the Unicode tables.
 #pragma once
 
 #include <string>
@@ -10,21 +13,25 @@
 
 namespace parley::chat {
 
-// Without the blanks around it; may be empty. Refused: what is too long, breaks the line, or reorders its
-// neighbours.
+// Returns `text` without surrounding whitespace. The result may be empty. Refuses text that is too long, or
+// that contains control characters, line breaks or bidirectional overrides.
 [[nodiscard]] base::Result<std::string> check_line(std::string_view text, std::string_view field,
                                                    std::size_t max_chars);
-// Its key is the same whatever case, composition, width, blanks and invisible characters.
+// The returned key ignores differences in case, Unicode composition, character width, spacing and invisible
+// characters.
 [[nodiscard]] base::Result<FoldedName> check_room_name(std::string_view text);
-// May be empty. Its key is letters_of().
+// Accepts an empty name. The returned key is display_name_key() of the name.
 [[nodiscard]] base::Result<FoldedName> check_display_name(std::string_view text);
-// Without the folders in front, and with _ for what would break or reorder a line.
+// Strips any leading folders, and replaces control characters, line breaks and bidirectional overrides with
+// "_".
 [[nodiscard]] base::Result<std::string> check_file_name(std::string_view text);
-// One emoji, in the same form from every keyboard.
+// Requires exactly one emoji. Normalizes its variation selector, so that different keyboards produce the same
+// bytes.
 [[nodiscard]] base::Result<std::string> check_emoji(std::string_view text);
 
-// The letters, digits and pictographs of `text`, without case and accents. The state stores this result as
-// the key of a display name, so it must stay the same for the same text. Message search uses search_words().
+// Returns the letters, digits and pictographs of `text`, without case and accents. The state stores this
+// result as the key of a display name, so it must stay the same for the same text. Message search has its own
+// rules, in chat/search_words.h.
 [[nodiscard]] std::string letters_of(std::string_view text);
 
 }  // namespace parley::chat

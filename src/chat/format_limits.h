@@ -1,5 +1,6 @@
-// The limits that apply uses beyond base/limits.h. Constants of the format: changing one changes what a log
-// means, so nothing but a test opens a state with others. Owned by: nobody, constants. Any thread.
+// The limits that the state machine uses in addition to those in base/limits.h. They are part of the state
+// format: changing a value would change the meaning of existing logs. Only tests open a state with other
+// FormatLimits.
 #pragma once
 
 #include <cstddef>
@@ -9,15 +10,18 @@
 
 namespace parley::chat {
 
-// Use extends a session, but not more often. Of cluster time.
+// Using a session extends its lifetime, but at most once in this interval of cluster time.
 inline constexpr std::int64_t kSessionRenewal_ms = 24LL * 3600 * 1000;
 
-// Wrong passwords that count at one time (docs/people.md). Where an account is at home, only the first limit
-// holds, so that nobody elsewhere can lock its owner out.
+// The login rate limit (docs/people.md). A failed login counts for kFailedLoginLifetime_ms, and further
+// attempts are refused while one of the limits below is reached. A "network" is an IPv4 address or an IPv6
+// /64 prefix. Only the first limit applies to a known address of the account, so that an attacker at another
+// address cannot lock the owner out.
 inline constexpr std::int64_t kGuessLifetime_ms = 15LL * 60 * 1000;
 inline constexpr std::size_t kGuessesOfNetworkAtName = 10;
 inline constexpr std::size_t kGuessesOfNetwork = 50;
-inline constexpr std::size_t kGuessesUntilSiege = 20;  // at a name; from then on each network has one
+// Once an account name has this many failed logins, each network is allowed only one failed login for it.
+inline constexpr std::size_t kGuessesUntilSiege = 20;
 inline constexpr std::size_t kGuessesAtName = 100;
 inline constexpr std::size_t kHomesOfAccount = 10;
 
@@ -36,14 +40,15 @@ inline constexpr std::size_t kMaxPinsIncludingHidden = 250;
 
 struct FormatLimits {
   std::int64_t max_results = base::kMaxResults;
-  std::size_t forget_at_once = 64;  // results beyond max_results, with each new one
+  std::size_t forget_at_once = 64;  // How many results beyond max_results one command deletes.
   std::size_t max_rows_per_command = base::kMaxRowsPerCommand;
-  std::size_t max_peers_told_at_once = 400;            // that an account is gone
-  std::int64_t max_events = 100'000;                   // rows of table event
-  std::int64_t max_events_bytes = 64LL * 1024 * 1024;  // of their details
+  std::size_t max_peers_told_at_once = 400;  // How many accounts one AccountDeleted event is sent to.
+  std::int64_t max_events = 100'000;         // The number of rows in table `event`.
+  std::int64_t max_events_bytes = 64LL * 1024 * 1024;  // The total size of those rows' details.
   std::size_t max_events_dropped_at_once = 400;
-  std::uint64_t max_replay_positions = 1'000'000;  // a replay scans messages by id
-  std::int64_t max_audit_entries = 100'000;        // of each shelf
+  // How far back a watch can resume. This bounds the cost of a replay, which scans messages by id.
+  std::uint64_t max_replay_positions = 1'000'000;
+  std::int64_t max_audit_entries = 100'000;  // For each category of the audit log.
 };
 
 }  // namespace parley::chat

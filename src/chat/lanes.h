@@ -1,6 +1,9 @@
-// Private to chat: lanes. A message lies in one lane of its conversation: who of the two sent it, whether it
-// was read, and from whose view it was deleted. Every view of a list is a merge of a few whole lanes by id,
-// so no list ever steps over a row that it does not show, and unread rows need no index of their own.
+// Lanes: the groups into which a conversation's messages are indexed. Private to chat.
+//
+// A message in a direct conversation belongs to exactly one lane, which is a combination of four bits: which
+// of the two accounts sent the message, whether it was read, and whether the sender or the recipient has
+// deleted it from their own view. Every list of messages is a merge by id of a few whole lanes. A query
+// therefore never has to skip rows, and unread messages need no separate index.
 #pragma once
 
 #include <cstdint>
@@ -14,10 +17,11 @@ using Lane = std::int64_t;
 inline constexpr Lane kLaneRead = 1;
 inline constexpr Lane kLaneHiddenFromRecipient = 2;
 inline constexpr Lane kLaneHiddenFromSender = 4;
-inline constexpr Lane kLaneFromHigh = 8;  // sent by the member with the higher account id
-inline constexpr Lane kLaneOfRoom = 16;   // its only one: who has read what, the seats say
+inline constexpr Lane kLaneFromHigh = 8;  // The sender is the account with the higher id.
+// The lane of all messages in a room. Read positions in a room are stored in the room memberships instead.
+inline constexpr Lane kLaneOfRoom = 16;
 
-// The two members of a direct conversation, by account id; the same twice: messages to oneself.
+// The two accounts of a direct conversation, ordered by id. They are equal for messages to oneself.
 struct Pair {
   AccountId low;
   AccountId high;
@@ -30,6 +34,7 @@ struct Pair {
 
 [[nodiscard]] inline Pair pair_of(AccountId a, AccountId b) { return a < b ? Pair{a, b} : Pair{b, a}; }
 
+// Returns the lane of a new message from `sender`: unread, and hidden from neither account.
 [[nodiscard]] inline Lane lane_from(const Pair& pair, AccountId sender) {
   return sender == pair.high && !pair.is_self() ? kLaneFromHigh : 0;
 }
@@ -40,7 +45,7 @@ struct Pair {
   return (lane & kLaneFromHigh) != 0 ? pair.low : pair.high;
 }
 
-// What `account` received and still sees.
+// Returns the lanes of the messages that `account` has received and has not deleted.
 [[nodiscard]] inline std::vector<Lane> received_lanes(const Pair& pair, AccountId account, bool unread_only) {
   if (pair.is_self()) {
     return unread_only ? std::vector<Lane>{} : std::vector<Lane>{kLaneRead};
@@ -52,10 +57,10 @@ struct Pair {
   return {from, from | kLaneRead, from | kLaneHiddenFromSender, from | kLaneHiddenFromSender | kLaneRead};
 }
 
-// What `account` sent and still sees.
+// Returns the lanes of the messages that `account` has sent and has not deleted.
 [[nodiscard]] inline std::vector<Lane> sent_lanes(const Pair& pair, AccountId account) {
   if (pair.is_self()) {
-    return {};  // received as well
+    return {};  // Messages to oneself are already covered by received_lanes().
   }
   const Lane from = lane_from(pair, account);
   return {from, from | kLaneRead, from | kLaneHiddenFromRecipient,

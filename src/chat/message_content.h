@@ -1,4 +1,5 @@
-// Rules about a message's content that the state and the copies outside of it share. Any thread.
+// Rules about a message's content. They are shared by the state and by the code that keeps copies of messages
+// outside of the state.
 #pragma once
 
 #include <algorithm>

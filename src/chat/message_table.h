@@ -1,4 +1,5 @@
-// Private to chat: conversations with their members, and messages.
+// ConversationTable stores the direct conversations, and MessageTable stores the messages of all
+// conversations and rooms. Private to chat, and used only on the thread that owns the Store.
 #pragma once
 
 #include <functional>
@@ -17,10 +18,12 @@
 
 namespace parley::chat {
 
-// The greatest there can be: SQLite counts to there.
+// The highest possible message id, which is the largest integer that SQLite can store.
 inline constexpr MessageId kLastMessageId(std::numeric_limits<std::int64_t>::max());
-inline constexpr std::size_t kMaxMembers = std::numeric_limits<std::int64_t>::max();  // all of them
+// A `limit` that returns all rows.
+inline constexpr std::size_t kMaxMembers = std::numeric_limits<std::int64_t>::max();
 
+// One of an account's direct conversations. `peer` is the other account in the conversation.
 struct MemberRow {
   AccountId peer;
   ConversationId conversation;
@@ -32,8 +35,10 @@ class ConversationTable {
   void forget_cached();
 
   [[nodiscard]] std::optional<ConversationId> find(const Pair& pair);
+  // Returns nullopt if `id` is not a direct conversation.
   [[nodiscard]] std::optional<Pair> members(ConversationId id);
-  // The memberships of an account in the order of its peers' ids, after `after_peer`, at most `limit`.
+  // Returns up to `limit` of the account's direct conversations, ordered by peer id and starting after
+  // `after_peer`.
   [[nodiscard]] std::vector<MemberRow> of(AccountId account, AccountId after_peer, std::size_t limit);
 
   void insert(ConversationId id, const Pair& pair);
@@ -56,7 +61,7 @@ class ConversationTable {
   BoundedCache<ConversationId, Pair> by_id_;
 };
 
-// Where a message lies; enough to decide who may do what.
+// A message's conversation and lane. They are enough to decide which accounts can see the message.
 struct MessagePlace {
   MessageId id;
   ConversationId conversation;
@@ -81,6 +86,8 @@ struct MessageSender {
   AccountId sender;
 };
 
+// New messages are buffered in memory and inserted in batches. Every other operation flushes the buffer
+// first.
 class MessageTable {
  public:
   MessageTable(SQLite::Database& db, RowHints& hints);
@@ -96,7 +103,7 @@ class MessageTable {
 
   [[nodiscard]] std::optional<MessagePlace> place(MessageId id);
   [[nodiscard]] std::optional<MessageRow> find(MessageId id);
-  // The next in a lane: the lowest id above `than`, the highest id below it.
+  // Return the lane's lowest id above `bound` and its highest id below `bound`, respectively.
   [[nodiscard]] std::optional<MessageId> first_above(ConversationId conversation, Lane lane, MessageId than);
   [[nodiscard]] std::optional<MessageId> last_below(ConversationId conversation, Lane lane, MessageId than);
   [[nodiscard]] std::vector<MessageId> first_of(ConversationId conversation, Lane lane, std::size_t limit);
@@ -104,11 +111,12 @@ class MessageTable {
   // Returns the newest `limit` messages of a room with an id in (after, last], newest first.
   [[nodiscard]] std::vector<MessageSender> senders_in_room(RoomId room, MessageId after, MessageId last,
                                                            std::size_t limit);
-  // Of everybody, by id: after `after`, up to `until`, at most `limit`.
+  // Returns up to `limit` messages of all conversations with an id in (after, until], oldest first.
   [[nodiscard]] std::vector<MessageRow> between(Position after, Position until, std::size_t limit);
 
  private:
-  // Every statement is run through this, and so sees all rows.
+  // Flushes the buffered rows and returns `statement`. Every statement goes through this function, so that it
+  // sees all rows.
   [[nodiscard]] Prepared& on_all(Prepared& statement) {
     behind_.write();
     return statement;

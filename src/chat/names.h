@@ -1,5 +1,5 @@
-// Names of accounts: 1 to 32 of a-z 0-9 . _ -, upper case folded (docs/api.md). Owned by: nobody.
-// Any thread.
+// Account names and @mentions. A name consists of 1 to 32 characters from a-z, 0-9, ".", "_" and "-".
+// Upper-case input is converted to lower case (docs/api.md).
 #pragma once
 
 #include <string>
@@ -8,13 +8,15 @@
 
 namespace parley::chat {
 
-// A-Z to a-z, everything else as it is.
+// Converts A-Z to a-z, and leaves all other bytes unchanged.
 [[nodiscard]] std::string fold_name(std::string_view text);
 
-// Whether an already folded text is a name.
+// Whether `folded`, a result of fold_name(), is a valid account name.
 [[nodiscard]] bool is_name(std::string_view folded);
 
-// The first names after an @, folded: not in an address, a link or `code`. Part of what a log means.
+// Returns the first base::kMaxMentions names that follow an "@", in lower case. Ignores an "@" inside an
+// email address, a URL or backticks. The state machine calls this function, so changing its rules would
+// change the meaning of existing logs.
 [[nodiscard]] std::vector<std::string> mentions_in(std::string_view body);
 
 }  // namespace parley::chat

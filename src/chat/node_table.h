@@ -1,4 +1,5 @@
-// Private to chat: the addresses that nodes announce.
+// NodeTable stores the addresses that each node has announced with AnnounceNode. Private to chat, and used
+// only on the thread that owns the Store.
 #pragma once
 
 #include <vector>

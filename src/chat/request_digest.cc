@@ -17,7 +17,7 @@ namespace {
 struct CanonicalForm {
   std::string form;
 
-  // What is asked, not by whom or from where.
+  // Appends `value`, unless it only identifies the request, the caller or the caller's address.
   template <class T>
   void add(const T& value) {
     if constexpr (Is<T, RequestKey> || std::convertible_to<T, std::optional<Authority>> ||
@@ -43,13 +43,14 @@ struct CanonicalForm {
       base::append_le(form, static_cast<std::uint64_t>(value));
     }
   }
-  // Passwords and tokens differ from attempt to attempt.
+  // These overloads omit password hashes, password versions and tokens, which can differ between attempts.
   void add(const CreateAccount& c) { add(c.name); }
   void add(const LogIn& c) { add(c.account); }
   void add(const ChangePassword&) {}
   void add(const DeleteAccount&) {}
   void add(const ResetPassword& c) { add(c.link); }
-  // It has the digest that the oldest nodes which know it give it.
+  // Appends the fields of newer formats only if the message needs that format, so that nodes of older
+  // releases compute the same digest for every message that they support.
   void add(const SendMessage& c) {
     add(c.recipient);
     add(c.recipient_id);

@@ -1,6 +1,6 @@
-// The digest of a request's content, without passwords, token and request_id: BLAKE2b-128 of a canonical
-// form, its first 8 bytes. The same request_id with another digest is INVALID_ARGUMENT. Owned by: nobody.
-// Any thread.
+// The digest of a request's content, which distinguishes a retry from a different request that reuses the
+// request id. The digest is the first 8 bytes of the BLAKE2b-128 hash of a canonical encoding. It does not
+// cover passwords, tokens or the request id.
 #pragma once
 
 #include <cstdint>
@@ -9,9 +9,12 @@
 
 namespace parley::chat {
 
-// 0 for the commands that carry no request key. The canonical form, each field little-endian or preceded by
-// its length in 4 bytes: the kind (the command's number in command.proto, 1 byte), then its fields
-// (command_fields.h) but for request, authority, origin and what comes of a password.
+// Returns 0 for a command without a request key.
+//
+// The canonical encoding is the command's number in command.proto (1 byte), followed by its fields in the
+// order of chat/command_fields.h. Numbers are little-endian, and strings and lists are preceded by their
+// length in 4 bytes. The request key, the principal, the origin and all values derived from a password are
+// omitted.
 [[nodiscard]] std::uint64_t content_digest(const Command& command);
 
 }  // namespace parley::chat

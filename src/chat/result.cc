@@ -119,7 +119,9 @@ Error error_of(Verdict verdict) {
     case Verdict::password_changed:
       return wrong_name_or_password();
     case Verdict::request_id_reused:
-    case Verdict::created_before:  // for whom the password does not fit: nothing is told about the first
+    // The caller sees this verdict only if the password is wrong, and must learn nothing about the first
+    // request.
+    case Verdict::created_before:
       return request_id_reused();
     case Verdict::request_id_forgotten:
       return outside_window(true);

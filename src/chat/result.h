@@ -1,6 +1,6 @@
-// CommandResult: what apply decided. Depends on state and command alone (rule 3). A small part of it is
-// remembered under the request_id, and the answer of a retry is rebuilt from that and the request. Owned by:
-// nobody, a value. Any thread.
+// The result of applying a command. It depends only on the state and the command (rule 3). The state stores a
+// small part of the result under the request id, and rebuilds the full result for a retry from that part and
+// the repeated request.
 #pragma once
 
 #include <cstdint>
@@ -12,23 +12,31 @@
 
 namespace parley::chat {
 
-// A decision at apply. Every one but `done` changed nothing but its own result row, and becomes an Error with
-// a position.
+// Says whether a command succeeded and, if it did not, why it was refused. A refused command changes nothing
+// except its stored result. The exception is WrongPassword, which records a failed login. to_error() converts
+// a refusal to an API error. The numbers are stored in the state and sent between nodes.
 enum class Verdict : std::uint8_t {
   done = 0,
-  name_taken = 1,            // ALREADY_EXISTS
-  no_such_recipient = 2,     // NOT_FOUND "Recipient does not exist."
-  no_such_messages = 3,      // NOT_FOUND: none of the ids is one that the caller may act on
-  session_ended = 4,         // UNAUTHENTICATED; not remembered (rule 4)
-  password_changed = 5,      // UNAUTHENTICATED; not remembered: the checked version is no longer current
-  request_id_reused = 6,     // INVALID_ARGUMENT: the same request_id with another content; not remembered
-  request_id_forgotten = 7,  // FAILED_PRECONDITION, outcome unknown; final: an id never comes back
-  request_id_ahead = 8,   // FAILED_PRECONDITION: more than 60 s ahead; not remembered, or an id a year ahead
-                          // would push the window there
-  created_before = 9,     // CreateAccount: another attempt made `account` at `position`: the node checks the
-                          // password, opens a session with LogIn, or answers to_error (rule 5)
-  too_many_guesses = 10,  // whether this one was right is not told; not remembered
-  // All from here on are remembered; result.cc has their words.
+  name_taken = 1,
+  no_such_recipient = 2,
+  no_such_messages = 3,  // The caller may not act on any of the given message ids.
+  session_ended = 4,     // Not stored (rule 4).
+  // The password was wrong, or it has changed since it was verified. Not stored.
+  password_changed = 5,
+  // The request id was already used for different content. Not stored.
+  request_id_reused = 6,
+  // The request id is so old that its stored result may have been deleted, so the outcome is unknown. This
+  // verdict is final, because such an id is never accepted again.
+  request_id_forgotten = 7,
+  // The time in the request id is more than 60 s in the future. Not stored: deleting the result later would
+  // move the window of acceptable ids that far into the future.
+  request_id_ahead = 8,
+  // An earlier attempt of this CreateAccount created `account` at `position`, but with a different token. The
+  // node must verify the password and then open a session with LogIn, or else return to_error() (rule 5).
+  created_before = 9,
+  // The login rate limit was reached. This does not reveal whether the password was correct. Not stored.
+  too_many_guesses = 10,
+  // All the following verdicts are stored. Their error messages are in the .cc file.
   invitation_needed = 11,
   registration_closed = 12,
   no_such_link = 13,
@@ -69,26 +77,28 @@ inline constexpr Verdict kNewestVerdict = Verdict::too_many_hidden_pins;
 
 struct CommandResult {
   Verdict verdict = Verdict::done;
-  Position position;      // of the entry that decided: on a retry, the first one's
-  bool is_retry = false;  // rebuilt from a remembered result
-  AccountId account;      // created or acting account
+  Position position;      // The entry that decided the result. For a retry, this is the original entry.
+  bool is_retry = false;  // Whether the result was rebuilt from a stored result.
+  AccountId account;      // The account that was created, or that ran the command.
   std::string account_name;
-  std::int64_t created_at_unix_ms = 0;  // CreateAccount, LogIn
-  std::int64_t session_expires_at_unix_ms =
-      0;            // CreateAccount, LogIn, MakeLink: for people (stamp's wall time + lifetime)
-  Message message;  // SendMessage, without details and a room's name
-  std::vector<MessageId> message_ids;    // MarkRead, DeleteMessages: those that it applied to
-  std::int64_t server_time_unix_ms = 0;  // near the stamp's wall time, inside the window of new request ids
+  std::int64_t created_at_unix_ms = 0;  // Set for CreateAccount and LogIn.
+  // When the session expires (CreateAccount, LogIn) or the link expires (MakeLink). This wall time is only
+  // for display, because cluster time decides the actual expiry.
+  std::int64_t session_expires_at_unix_ms = 0;
+  Message message;                     // Set for SendMessage. It lacks the details and the room's name.
+  std::vector<MessageId> message_ids;  // The messages that MarkRead or DeleteMessages applied to.
+  // A time that is acceptable in a new request id. It is normally the command's wall time.
+  std::int64_t server_time_unix_ms = 0;
   bool operator==(const CommandResult&) const = default;
 };
 
-// Whether a retry with the same request_id can never get another answer. What is not final speaks of this
-// attempt alone (rule 6).
+// Whether every retry with the same request id gets the same verdict. A verdict that is not final applies
+// only to this attempt (rule 6).
 [[nodiscard]] bool is_final(Verdict verdict);
 
-// The error of a verdict other than done, with position where it is final.
+// Converts a refusal to an API error. The error includes the position if the verdict is final.
 [[nodiscard]] base::Error to_error(const CommandResult& result);
-// The same refusal by a read, which decides nothing.
+// Like to_error(), but without a position. Reads use this function, because they have no log entry.
 [[nodiscard]] base::Error error_of(Verdict verdict);
 
 }  // namespace parley::chat

@@ -38,7 +38,8 @@ const std::vector<MessageId>* ids_of(const Command& command) {
   return erase != nullptr ? &erase->message_ids : nullptr;
 }
 
-// A bit for each id of the request: whether the command applied to it. Both are in the request's order.
+// Returns a bitmap with one bit for each id in `requested`, which is set if the id is also in `applied`. Both
+// lists must be in the order of the request.
 std::string bits_of(const std::vector<MessageId>& asked, const std::vector<MessageId>& applied) {
   std::string bits((asked.size() + 7) / 8, '\0');
   std::size_t next = 0;
@@ -147,8 +148,8 @@ CommandResult rebuild(const Command& command, const StoredResult& stored, Accoun
   if (std::holds_alternative<CreateAccount>(command)) {
     result.account = AccountId(stored.position.value());
     rebuild_account(result, stored, accounts);
-    // The same attempt, proposed twice: its token is good. Another attempt has a token that opens nothing
-    // yet.
+    // If the session matches, the same attempt was proposed twice and its token is valid. A different attempt
+    // has a new token, for which no session exists yet.
     if (stored.session != mark_of(command)) {
       result.verdict = Verdict::created_before;
     }
@@ -225,7 +226,8 @@ const base::RequestId& ResultTable::highest_written() {
   return *highest_written_;
 }
 
-// Ids begin with their time: a new one is mostly above all that SQLite has, which then is not asked.
+// Request ids begin with a timestamp, so a new id is usually higher than all ids in SQLite and needs no
+// query.
 std::optional<StoredResult> ResultTable::find(const base::RequestId& id, ResultOwner owner) {
   if (tails_behind_.test(tail_of(id))) {
     for (const Row& row : behind_.rows()) {
@@ -266,8 +268,8 @@ void ResultTable::erase(const Key& key) {
   Run(erase_, blob_of(key.id.bytes), key.owner.key).finish();
 }
 
-// A full table forgets an old one for each new one: those behind stay there, unless they are among the
-// lowest.
+// Flushes the buffer only if a buffered row could be among the lowest. A full table deletes an old result for
+// each new one, and flushing each time would defeat the batching.
 std::vector<ResultTable::Key> ResultTable::lowest(std::size_t limit) {
   std::vector<Key> keys = lowest_written(limit);
   if (lowest_behind_ && limit > 0 && (keys.size() < limit || keys.back().id >= *lowest_behind_)) {

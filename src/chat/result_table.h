@@ -1,4 +1,6 @@
-// Private to chat: the remembered results of writes, by (request_id, owner).
+// ResultTable holds the stored results of writes, keyed by request id and owner. They give a retry the same
+// response as the first attempt, without a second effect. A row holds only the values that cannot be
+// recovered from the repeated request. Private to chat, and used only on the thread that owns the Store.
 #pragma once
 
 #include <array>
@@ -17,14 +19,16 @@
 
 namespace parley::chat {
 
-// Whom a request_id belongs to: an account, or, where there is none, a name, a link, or the operator (0).
+// The scope within which a request id is unique. This is normally the caller's account. It is the account
+// name for CreateAccount, the link for ResetPassword, and 0 for the operator.
 struct ResultOwner {
-  std::int64_t key = 0;  // the account's id, or the hash of a name with its sign bit set
+  std::int64_t key = 0;  // An account id, or the hash of a name or link with the sign bit set.
   bool operator==(const ResultOwner&) const = default;
 };
 [[nodiscard]] ResultOwner owner_of(const Command& command);
 
-using SessionMark = std::array<std::uint8_t, 16>;  // the first half of a session hash
+// The first half of the hash of the session that a command opens or runs in. All zero if there is no session.
+using SessionMark = std::array<std::uint8_t, 16>;
 [[nodiscard]] SessionMark mark_of(const Command& command);
 
 struct StoredResult {
@@ -34,15 +38,16 @@ struct StoredResult {
   std::uint64_t digest = 0;
   Verdict verdict = Verdict::done;
   SessionMark session{};
-  std::string details;  // what the answer holds that is in no request
+  std::string details;  // The output of encode_result_details().
 };
 
-// Of the first answer, what a retry cannot know.
+// Encodes the parts of `result` that cannot be recovered from the request.
 [[nodiscard]] std::string details_of(const Command& command, const CommandResult& result);
-// The first answer again, from what was kept of it and the request.
+// Reconstructs the original result from the stored result and the repeated command.
 [[nodiscard]] CommandResult rebuild(const Command& command, const StoredResult& stored,
                                     AccountTable& accounts);
 
+// New rows are buffered in memory and inserted in batches (chat/rows_behind.h).
 class ResultTable {
  public:
   struct Key {
@@ -57,14 +62,16 @@ class ResultTable {
   void forget_cached();
 
   [[nodiscard]] std::optional<StoredResult> find(const base::RequestId& id, ResultOwner owner);
-  // Whose owner or session is this one.
+  // Like find(), but also accepts a result with the same session prefix. This finds the result for a caller
+  // whose session has ended, and whose account is therefore unknown.
   [[nodiscard]] std::optional<StoredResult> find_matching(const base::RequestId& id, ResultOwner owner,
                                                           const SessionMark& session);
   void insert(const base::RequestId& id, StoredResult row);
-  // One that lowest(limit) has given.
+  // `key` must come from lowest(limit), which ensures that its row is no longer buffered.
   void erase(const Key& key);
+  // Returns the `limit` keys with the lowest request ids, in ascending order.
   [[nodiscard]] std::vector<Key> lowest(std::size_t limit);
-  // Kept in memory.
+  // Returns the key with the lowest request id. The result is cached.
   [[nodiscard]] const std::optional<Key>& lowest();
 
  private:
@@ -83,9 +90,11 @@ class ResultTable {
   [[nodiscard]] std::vector<Key> lowest_written(std::size_t limit);
 
   RowsBehind<Row> behind_;
-  std::bitset<1U << 16U> tails_behind_;  // by an id's last two bytes: spares looking through them
-  std::optional<base::RequestId> lowest_behind_;
-  std::optional<base::RequestId> highest_written_;  // or higher; nothing: not known
+  // Has a bit set for the last two bytes of each buffered id, so that most lookups need not scan the buffer.
+  std::bitset<1U << 16U> tails_behind_;
+  std::optional<base::RequestId> lowest_behind_;  // The lowest buffered id. Absent if the buffer is empty.
+  // An upper bound on the ids in SQLite. Absent until it is first needed.
+  std::optional<base::RequestId> highest_written_;
   Prepared find_;
   Prepared find_matching_;
   Prepared highest_;

@@ -11,7 +11,7 @@ namespace {
 
 constexpr int kApplicationId = 0x50524c59;  // "PRLY"
 
-// One row of `state`: what is replicated and not a table. Written by each commit.
+// The tables of state format 1. Table `state` has a single row, which each commit updates (chat/state_row.h).
 constexpr const char* kTables = R"sql(
 CREATE TABLE state (
   id INTEGER PRIMARY KEY CHECK (id = 0),
@@ -107,14 +107,16 @@ CREATE TABLE node (
 INSERT INTO state VALUES (0, 0, 0, 0, x'', x'', zeroblob(16), 0, 0, 0, 0);
 )sql";
 
-// Its own columns, and the format as it was: a program of the release before writes the row and leaves them
-// alone, and the position tells that it did (state_hash.h).
+// The columns for the state hash were added without a new state format, so that an older release can still
+// use the file. Such a release updates `applied` but not these columns. A `hash_position` that differs from
+// `applied` therefore means that the stored hash is out of date (chat/state_hash.h).
 constexpr const char* kHashColumns = R"sql(
 ALTER TABLE state ADD COLUMN hash_version INTEGER NOT NULL DEFAULT 0;
 ALTER TABLE state ADD COLUMN hash INTEGER NOT NULL DEFAULT 0;
 ALTER TABLE state ADD COLUMN hash_position INTEGER NOT NULL DEFAULT 0;
 )sql";
 
+// The tables of state format 2. docs/glossary.md explains the names `seat`, `guess`, `home` and `standing`.
 constexpr const char* kTeamTables = R"sql(
 CREATE TABLE setting (id INTEGER PRIMARY KEY, value INTEGER NOT NULL) STRICT;
 
@@ -298,7 +300,7 @@ CREATE INDEX addition_by_adder ON addition (account, added_by);
 CREATE INDEX standing_by_value ON standing (standing);
 )sql";
 
-// What each format adds to the one before.
+// The SQL that each state format adds to the previous format.
 constexpr std::array<const char*, kStateFormat> kFormatSteps = {kTables, kTeamTables, kFileTables,
                                                                 kFourthTables};
 

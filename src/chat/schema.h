@@ -1,4 +1,5 @@
-// Private to chat: the tables (docs/state-machine.md) and the version of their format.
+// Creates the state's SQL tables (docs/state-machine.md), upgrades them to newer state formats, and checks
+// the format of an existing file. Private to chat.
 #pragma once
 
 #include "chat/sqlite.h"
@@ -7,17 +8,19 @@ namespace parley::chat {
 
 inline constexpr int kStateFormat = static_cast<int>(kNewestStateFormat);
 
-// Makes the tables of the first format in an empty file. Throws StateFailure for a newer format or another
-// program's file.
+// Prepares a file for writing. Creates the tables of format 1 if the file is empty, and adds the columns for
+// the state hash if they are missing. Throws StateFailure if the file has an unsupported format or belongs to
+// another program.
 void prepare_schema(SQLite::Database& db);
 
-// Inside the transaction of the command that needs it.
+// Adds the tables of the formats after `from`, up to and including `to`. Must run inside the transaction of
+// the command that needs the new format.
 void raise_format(SQLite::Database& db, StateFormat from, StateFormat to);
 
-// For a reader: throws unless the file holds a state of this format.
+// Checks a file for reading. Throws StateFailure unless the file holds a state in a supported format.
 void require_schema(SQLite::Database& db);
 
-// Not so in a file that no program since the release without them has written.
+// Returns false for a file that has only been written by releases without the state hash.
 [[nodiscard]] bool has_hash_columns(SQLite::Database& db);
 
 }  // namespace parley::chat

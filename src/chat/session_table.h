@@ -1,5 +1,7 @@
-// Private to chat: sessions, each under the position that opened or last renewed it. From there all live
-// equally long in cluster time, which never goes back, so the order of positions is the order of expiry.
+// SessionTable stores the sessions. Each row is keyed by the position that opened or last renewed the
+// session. All sessions have the same lifetime from that point, and cluster time never decreases, so the
+// order of positions is also the order of expiry. Private to chat, and used only on the thread that owns the
+// Store.
 #pragma once
 
 #include <cstring>
@@ -18,7 +20,7 @@ struct SessionRow {
   Position position;
   SessionHash hash;
   AccountId account;
-  std::int64_t created_ms = 0;  // cluster time
+  std::int64_t created_ms = 0;  // In cluster time, like `expires_ms`.
   std::int64_t expires_ms = 0;
 
   [[nodiscard]] bool is_renewable(std::int64_t now_ms) const {
@@ -29,7 +31,7 @@ struct SessionRow {
 
 struct SessionHashHash {
   std::size_t operator()(const SessionHash& hash) const noexcept {
-    std::size_t value = 0;  // a cryptographic hash: any of its bytes do
+    std::size_t value = 0;  // The input is a cryptographic hash, so any of its bytes will do.
     std::memcpy(&value, hash.bytes.data(), sizeof(value));
     return value;
   }
@@ -41,12 +43,12 @@ class SessionTable {
   void forget_cached();
 
   [[nodiscard]] std::optional<SessionRow> find(const SessionHash& hash);
-  // The sessions of an account, first the one that expires first.
+  // Returns the account's sessions in order of expiry, earliest first.
   [[nodiscard]] std::vector<SessionRow> of(AccountId account);
-  // The first to expire, at most `limit`.
+  // Returns the `limit` sessions that expire first.
   [[nodiscard]] std::vector<SessionRow> oldest(std::size_t limit);
 
-  // When the first of all expires; kept in memory.
+  // Returns the cluster time at which the next session expires. The result is cached.
   [[nodiscard]] std::optional<std::int64_t> first_expiry_ms();
 
   void insert(const SessionRow& row);

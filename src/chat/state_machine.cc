@@ -24,9 +24,11 @@
 namespace parley::chat {
 namespace {
 
-constexpr std::size_t kWriterCacheRows = 100'000;  // of each kind and generation
+constexpr std::size_t kWriterCacheRows = 100'000;  // For each of the two generations of each cache.
+// A checkpoint runs in the background only if it has more than this much to copy.
 constexpr std::uint64_t kLongMoveBytes = 1024 * 1024;
-constexpr int kFallbackFactor = 8;  // a WAL this many times the limit is worth waiting for readers
+// Once SQLite's WAL is this many times larger than the checkpoint threshold, a checkpoint waits for readers.
+constexpr int kFallbackFactor = 8;
 
 std::unexpected<StateError> failed(StateError error) { return std::unexpected(std::move(error)); }
 
@@ -50,7 +52,7 @@ struct StateMachine::State {
   }
 
   void on_wal_grown(int frames) {
-    if (frames < wal_frames) {  // begun anew: all of it had reached the database
+    if (frames < wal_frames) {  // SQLite has restarted its WAL, so all earlier frames were checkpointed.
       begin_wal();
     }
     wal_frames = frames;
@@ -62,7 +64,8 @@ struct StateMachine::State {
     ++wal_number;
   }
 
-  // Runs `work` on the open transaction; on any error everything since the last commit is taken back.
+  // Runs `work` and converts its exceptions to a StateError. On any error, rolls back all changes since the
+  // last commit.
   template <class Work>
   auto guarded(Work work) -> StateResult<decltype(work())> {
     if (broken) {
@@ -89,7 +92,7 @@ struct StateMachine::State {
     return failed(std::move(error));
   }
 
-  // Whatever fails here is the copy's matter: nothing is taken back.
+  // Runs a step of copying the state. An error cancels the copy, but does not roll back the state.
   template <class Work>
   auto copying(Work work) -> StateResult<decltype(work())> {
     StateError error;
@@ -109,7 +112,8 @@ struct StateMachine::State {
     return failed(std::move(error));
   }
 
-  // For calls that cannot say what failed: the next one that can does.
+  // Runs `query` for a method that cannot return an error. Keeps any error in `fatal_error`, so that the next
+  // method that can return an error reports it.
   template <class Look>
   auto looked_up(Look look) -> StateResult<decltype(look())> {
     auto answer = guarded(look);
@@ -148,13 +152,15 @@ struct StateMachine::State {
 
   [[nodiscard]] std::string file() const { return sqlite3_db_filename(db->getHandle(), nullptr); }
 
-  // A release that knows no checksums leaves the position of the hash behind, too.
+  // Starts to verify page checksums. A release without checksums does not update the stored hash either, so
+  // the stored checksums are trusted only if the stored hash is up to date.
   void begin_checking() {
     if (!options.disk) {
       return;
     }
     options.disk->begin_checking(file(), store.state_rows.load_hash().position == store.row.applied);
-    sqlite3_db_release_memory(db->getHandle());  // what was read unchecked is read again
+    // Drops the cached pages, which were read without verification.
+    sqlite3_db_release_memory(db->getHandle());
   }
 
   void advance(Position position, const Stamp* stamp) {
@@ -180,7 +186,8 @@ struct StateMachine::State {
     uncommitted = 0;
   }
 
-  // Whether every frame reached the database file; SQLite has synced it then.
+  // Runs a checkpoint on this thread. Returns whether all frames reached the database file, in which case
+  // SQLite has also synced the file.
   bool checkpoint(int mode) {
     int frames = 0;
     int done = 0;
@@ -200,9 +207,11 @@ struct StateMachine::State {
     return true;
   }
 
-  // SQLite 3.40 corrupts a file whose WAL is begun anew while a checkpoint of another connection starts. Only
-  // a WAL that has nothing left to move is begun anew: so a move needs frames left, and is the only
-  // checkpoint. False: there is no thread to be had.
+  // Starts a checkpoint on another thread and connection. Returns false if no thread could be created.
+  //
+  // SQLite 3.40 corrupts the database if the WAL restarts just as another connection starts a checkpoint.
+  // SQLite restarts only a WAL that is fully checkpointed. To rule that out, a background checkpoint starts
+  // only while frames remain to be copied, and no other checkpoint runs at the same time.
   bool begin_move() {
     base::ensure(!moving && wal_frames > checkpointed_frames, "a WAL cannot begin anew under a move");
     try {
@@ -216,14 +225,17 @@ struct StateMachine::State {
     left_frames = wal_frames - checkpointed_frames;
     return true;
   }
-  // What is committed during a move is less than it moved, and less again: the last of it is moved here, and
-  // is quick. Where it does not get less, it is never quicker than now.
+  // Whether the next checkpoint should run in the background. New commits arrive during a background
+  // checkpoint, but normally add fewer frames than it copies. The remainder thus shrinks with each round,
+  // until the apply thread can copy it quickly. If a round fails to halve the remainder, further rounds would
+  // not help, so the apply thread copies it now.
   [[nodiscard]] bool is_worth_a_thread(bool has_moved) const {
     const int left = wal_frames - checkpointed_frames;
     return options.has_checkpoints_beside && wal_has(kLongMoveBytes, checkpointed_frames) &&
            (!has_moved || left < left_frames / 2);
   }
-  // Whether it got further.
+  // Collects the result of the background checkpoint. Returns whether it copied further frames of the current
+  // WAL.
   bool end_move() {
     Moving done = *std::exchange(moving, std::nullopt);
     const WalMoved moved = done.moved.get();
@@ -243,33 +255,37 @@ struct StateMachine::State {
     return true;
   }
 
+  // Whether the frames after `since_frame` take more than `size_bytes`.
   [[nodiscard]] bool wal_has(std::uint64_t size_bytes, int since_frame) const {
     return static_cast<std::uint64_t>(std::max(0, wal_frames - since_frame)) * page_size_bytes > size_bytes;
   }
 
-  StateOptions options;  // its disk outlives the connection
+  StateOptions options;  // Declared before `db`, because `options.disk` must outlive the connection.
   std::unique_ptr<SQLite::Database> db;
   FormatLimits limits;
   Store store;
   StateHasher hasher;
-  std::optional<StateError> broken;  // a rollback failed, or a sync: only opening the file anew helps
+  // Set after a failed sync, rollback or query_or_defer_error(). The file must then be reopened.
+  std::optional<StateError> broken;
   bool in_transaction = false;
   std::uint64_t uncommitted = 0;
   Position checkpointed;
   int wal_frames = 0;
   int checkpointed_frames = 0;
-  int waited_at_frames = 0;
-  int left_frames = 0;           // when the last move began
-  std::uint64_t wal_number = 0;  // each time that it begins anew
+  int waited_at_frames = 0;      // The size of the WAL when a checkpoint last waited for readers.
+  int left_frames = 0;           // The frames left to copy when the last background checkpoint began.
+  std::uint64_t wal_number = 0;  // Increases each time that SQLite restarts its WAL.
   std::uint64_t page_size_bytes = 0;
-  std::optional<StateCopy> copy;  // reads from `db`, and ends before it
+  std::optional<StateCopy> copy;  // Reads from `db`, so it must be destroyed before `db`.
   struct Moving {
-    Position position;  // committed with these frames
+    Position position;  // The applied position that the first `frames` frames of the WAL contain.
     int frames = 0;
     std::uint64_t wal_number = 0;
     std::future<WalMoved> moved;
   };
-  std::optional<Moving> moving;  // its end is awaited before all else goes
+  // Declared last, so that the destructor waits for the checkpoint thread before it destroys any other
+  // member.
+  std::optional<Moving> moving;
 };
 
 StateMachine::StateMachine(std::unique_ptr<State> state) : state_(std::move(state)) {}
@@ -288,7 +304,8 @@ StateResult<std::unique_ptr<StateMachine>> StateMachine::open_for_test(StateOpti
     auto state = std::make_unique<State>(std::move(db), std::move(options), limits);
     state->reload();
     state->begin_checking();
-    // A reader may still hold a snapshot (of an object before this one); then the next checkpoint catches up.
+    // A reader from before the file was reopened may still hold a read snapshot, which can block this
+    // checkpoint. The next checkpoint then does the remaining work.
     (void)state->checkpoint(SQLITE_CHECKPOINT_PASSIVE);
     return std::unique_ptr<StateMachine>(new StateMachine(std::move(state)));
   } catch (const SQLite::Exception& thrown) {
@@ -376,12 +393,14 @@ StateResult<bool> StateMachine::checkpoint_if_due() {
       // A checkpoint cannot run inside a transaction.
       return false;
     }
-    // Readers go on while a passive one runs. It cannot pass a reader's snapshot, and a WAL with readers in
-    // it is not begun anew; so a very long one waits for them (none stays longer than 1 s).
+    // A passive checkpoint does not wait for readers. However, it cannot copy frames that are newer than a
+    // read snapshot, and SQLite cannot restart a WAL that is being read. If the WAL has grown very large, the
+    // checkpoint therefore waits for the readers. No reader holds a snapshot for longer than 1 s.
     const bool must_shrink =
         state.wal_has(limit * kFallbackFactor, 0) && state.wal_has(limit, state.waited_at_frames);
     if (must_shrink) {
-      state.waited_at_frames = state.wal_frames;  // in vain, maybe: not again with the next commit
+      // The wait may be unsuccessful, so do not wait again until the WAL has grown by another `limit` bytes.
+      state.waited_at_frames = state.wal_frames;
     } else if (state.is_worth_a_thread(has_moved) && state.begin_move()) {
       return false;
     }
@@ -457,7 +476,7 @@ StateResult<void> StateMachine::give_up() {
     state.in_transaction = false;
     state.uncommitted = 0;
     state.moving.reset();
-    // Without it a power loss could bring the file back as a good one.
+    // Without a checkpoint, a power loss could undo the mark, and the file would appear valid again.
     (void)state.checkpoint(SQLITE_CHECKPOINT_PASSIVE);
   });
 }

@@ -1,4 +1,6 @@
-// Private to chat: the one row of table `state`: replicated, and not a table. In memory between commits.
+// The single row of table `state`. It holds the replicated values that belong to no other table, such as the
+// applied position. The state machine updates a copy in memory, and writes that copy with each commit.
+// Private to chat, and used only on the thread that owns the Store.
 #pragma once
 
 #include <array>
@@ -16,25 +18,27 @@ struct StateRow {
   Position applied;
   Stamp stamp;
   base::ClusterId cluster_id;
-  std::string seed;
-  base::RequestId forgotten;  // the highest request_id ever forgotten
-  std::int64_t results = 0;
-  std::int64_t events = 0;  // rows of `event`, and the bytes of their details
-  std::int64_t events_bytes = 0;
+  std::string seed;               // The random bytes from which the token key is derived.
+  base::RequestId forgotten;      // The highest request id whose stored result was deleted.
+  std::int64_t results = 0;       // The number of rows in table `result`.
+  std::int64_t events = 0;        // The number of rows in table `event`.
+  std::int64_t events_bytes = 0;  // The total size of those events' details.
   Position last_dropped_event;
   bool operator==(const StateRow&) const = default;
 };
 
 [[nodiscard]] std::uint64_t hash_of(const StateRow& row);
 
-// In the same row, and no part of it: it may be missing on one node alone.
+// The state hash as it is saved in table `state`. It is not part of StateRow because it is not replicated:
+// one node may have a hash while another has none.
 struct StoredHash {
   StateHash hash;
-  Position position;  // where it was that
+  Position position;  // The applied position at which the state had this hash.
 };
 
-// In the place of the hash's version: StateMachine::give_up(). Throws StateFailure if it is there.
+// StateMachine::mark_diverged() stores this value in place of the hash version.
 inline constexpr std::int64_t kGivenUp = -1;
+// Throws StateFailure if the file is marked as diverged.
 void require_not_given_up(SQLite::Database& db);
 
 class StateRowTable {
@@ -43,7 +47,7 @@ class StateRowTable {
   [[nodiscard]] StateRow load();
   [[nodiscard]] StoredHash load_hash();
   [[nodiscard]] StateFormat load_format();
-  // No hash: version 0.
+  // If the hash is unknown, pass a `hash` with version 0.
   void store(const StateRow& row, const StateHash& hash);
 
  private:

@@ -21,7 +21,7 @@ std::optional<AccountRow> Store::find_including_deleted(const Whom& whom) {
 }
 
 std::int64_t server_time_unix_ms(const StateRow& row) {
-  // The next millisecond: an id of the same one could lie before the highest forgotten.
+  // Add a millisecond, because a new id from the same millisecond could sort before the highest forgotten id.
   const std::int64_t after_forgotten = row.forgotten.is_none() ? 0 : row.forgotten.unix_ms() + 1;
   return std::max(row.stamp.wall_unix_ms, after_forgotten);
 }

@@ -1,5 +1,5 @@
-// Private to chat: all tables over one connection. Used by the StateMachine
-// (which writes) and by each Reader (which does not). Owned by: one of them; its thread.
+// Store bundles all tables of the state on one SQLite connection. The StateMachine has a Store for writing,
+// and each Reader has its own Store for reading. A Store is used only on its owner's thread. Private to chat.
 #pragma once
 
 #include <cstddef>
@@ -41,7 +41,8 @@ struct Store {
         files(db, format),
         tasks(db, format) {}
 
-  // After a rollback, and when a reader's snapshot changes: what was derived is rebuilt from the database.
+  // Discards all cached and pending rows, and reloads the state row. Call this after a rollback, and when a
+  // reader moves to a new read snapshot.
   void reload() {
     accounts.forget_cached();
     sessions.forget_cached();
@@ -58,13 +59,15 @@ struct Store {
     format = state_rows.load_format();
   }
 
-  // chat/rows_behind.h
+  // Writes the new rows that are still buffered in memory to SQLite (see chat/rows_behind.h).
   void write_behind() {
     messages.write_behind();
     results.write_behind();
   }
+  // Returns the amount that the buffered rows will add to the state hash.
   [[nodiscard]] std::uint64_t hash_behind() const { return messages.hash_behind() + results.hash_behind(); }
 
+  // Whether the account exists and is not deleted.
   [[nodiscard]] bool is_alive(AccountId id) {
     const auto account = accounts.find(id);
     return account && account->alive;
@@ -74,10 +77,11 @@ struct Store {
     return is_alive(id) && access.standing(id) != Standing::disabled;
   }
 
+  // Also works for a deleted account. Returns an empty string if the account never existed.
   [[nodiscard]] std::string name_of(AccountId id);
-  // Alive.
+  // Returns the account that `target` refers to, or nullopt if it does not exist or was deleted.
   [[nodiscard]] std::optional<AccountRow> find(const Whom& whom);
-  // Like find(), but also returns a deleted account if `whom` has its id.
+  // Like find(), but also returns a deleted account if `target` has its id.
   [[nodiscard]] std::optional<AccountRow> find_including_deleted(const Whom& whom);
   [[nodiscard]] GuessBudget guess_budget(NameKey name, AccountId account, const Origin& from) {
     return guesses.budget(name, account, from.network, row.stamp);
@@ -104,10 +108,11 @@ struct Store {
   StateRow row;
 };
 
-// Inside the window of new request ids.
+// Returns a time that is acceptable in a new request id: the wall time, or just after the highest forgotten
+// request id if that is later.
 [[nodiscard]] std::int64_t server_time_unix_ms(const StateRow& row);
 
-// Resuming after a position before this one may miss something.
+// Returns the oldest position after which a watch can resume without missing events.
 [[nodiscard]] Position replay_horizon(const StateRow& row, const FormatLimits& limits);
 
 }  // namespace parley::chat

@@ -4,7 +4,7 @@ namespace parley::chat {
 
 std::optional<Task> TaskTable::first() {
   if (!sql_.has_tables()) {
-    return std::nullopt;  // not cached, because raising the format may insert a task
+    return std::nullopt;  // Not cached, because raising the format may insert a task.
   }
   if (!first_) {
     first_.emplace(sql_.first<Task>("SELECT * FROM task ORDER BY kind, subject"));

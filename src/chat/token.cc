@@ -17,8 +17,8 @@ constexpr std::string_view kKeyPurpose = "parley token key 1";
 
 using TokenBytes = std::array<std::uint8_t, kTokenBytes>;
 
-// BLAKE2b keyed with the token key, shortened: 64 bits are enough to refuse garbage, and a forged tag only
-// gets as far as the session table, which does not know the secret.
+// Returns the keyed BLAKE2b hash of `secret`, truncated to 64 bits. That is enough, because a token with a
+// forged tag still fails the lookup in the session table.
 std::array<std::uint8_t, kTagBytes> tag_of(const TokenKey& key, const std::uint8_t* secret) {
   std::array<std::uint8_t, crypto_generichash_BYTES_MIN> full{};
   const int failed =

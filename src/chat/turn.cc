@@ -38,8 +38,12 @@ CommandResult Turn::decide(const Command& command) {
   return std::visit([this](const auto& c) { return apply(c); }, command);
 }
 
-// Example: a leader's clock was a year ahead, and ids of that time were used and forgotten. New ids must come
-// after them, so the window follows the highest forgotten id, although the clocks are right again.
+// Checks that the request id is in the window of acceptable ids. The id must be higher than every id whose
+// stored result was deleted ("forgotten"), and must not be too far in the future.
+//
+// The upper bound also follows the highest forgotten id. Suppose that a leader's clock was a year ahead, and
+// that ids from that time were used and forgotten. New ids must be higher than those, so they must be
+// accepted even after the clocks are corrected.
 Verdict Turn::check_window(const base::RequestId& id) const {
   const StateRow& row = store_.row;
   if (id <= row.forgotten) {
@@ -80,7 +84,8 @@ void Turn::remember(const RequestKey& key, const Command& command, const Command
   forget_beyond_limit();
 }
 
-// Sweeps wait for a quiet moment; a cluster that never has one must not keep more than the limit.
+// Sweep commands normally delete old results, but they give priority to clients' writes. This function
+// enforces the limit even on a cluster that is always busy.
 void Turn::forget_beyond_limit() {
   if (store_.row.results <= limits_.max_results) {
     return;

@@ -1,3 +1,5 @@
+// Applies the commands for access control: failed logins, password resets, ending sessions, registration,
+// links and an account's status.
 #include <algorithm>
 
 #include "base/limits.h"
@@ -50,6 +52,7 @@ CommandResult Turn::apply(const WrongPassword& command) {
   if (store_.guess_budget(command.name, command.account, command.origin).spent_until_unix_ms) {
     return refuse(Verdict::too_many_guesses);
   }
+  // Only the first of a network's recent failed logins for a name goes into the audit log.
   if (store_.guesses.insert(position_, command.name, command.origin.network, now_ms())) {
     audit(Action::wrong_password, {}, command.account);
   }
@@ -126,7 +129,8 @@ CommandResult Turn::apply(const MakeLink& command) {
     if (store_.access.standing(account->id) == Standing::disabled) {
       return refuse(Verdict::account_disabled);
     }
-    if (account->id == link.creator) {  // a token alone changes no password of its own account
+    // A session token alone must not be enough to change the password of its own account.
+    if (account->id == link.creator) {
       return refuse(Verdict::own_standing);
     }
     link.resets = account->id;
@@ -167,11 +171,13 @@ CommandResult Turn::apply(const SetStanding& command) {
   if (!account) {
     return refuse(Verdict::no_such_account);
   }
-  if (account->id == actor_of(command)) {  // two admins cannot leave none
+  // Admins cannot change their own status, so the chat keeps an admin even if two admins demote each other.
+  if (account->id == actor_of(command)) {
     return refuse(Verdict::own_standing);
   }
   if (const Standing before = store_.access.standing(account->id); before != command.standing) {
-    if (is_last_admin(account->id)) {  // only the operator gets here, since any other caller is an admin
+    // Only the operator can trigger this refusal, because any other caller is a second admin.
+    if (is_last_admin(account->id)) {
       return refuse(Verdict::last_admin);
     }
     set_standing(account->id, command.standing);

@@ -1,10 +1,11 @@
+// Applies the commands for accounts, sessions and profiles, and AnnounceNode.
 #include "base/limits.h"
 #include "chat/turn.h"
 
 namespace parley::chat {
 
 CommandResult Turn::apply(const CreateAccount& command) {
-  // First: who is not let in learns of no name.
+  // Check this first, so that a caller who may not register cannot find out which names are taken.
   const auto invitation = store_.access.admit(command.invitation, now_ms());
   if (!invitation) {
     return refuse(invitation.error());
@@ -17,6 +18,7 @@ CommandResult Turn::apply(const CreateAccount& command) {
                            .alive = true,
                            .created_at_unix_ms = wall_unix_ms(),
                            .password_version = PasswordVersion(1)};
+  // The first account becomes the admin.
   if (store_.accounts.names_from({}, {}, 1).empty()) {
     store_.access.set_standing(account.id, Standing::admin);
   }
@@ -55,9 +57,11 @@ CommandResult Turn::open_session(const AccountRow& account, const SessionHash& h
   result.created_at_unix_ms = account.created_at_unix_ms;
   result.session_expires_at_unix_ms = wall_unix_ms() + base::kSessionLifetime_ms;
   if (const auto there = store_.sessions.find(hash)) {
-    // A node made one token for two commands. It opens the account that it opened first.
+    // A node used the same token in two commands. The token stays with the account that it was first used
+    // for.
     return there->account == account.id ? result : refuse(Verdict::password_changed);
   }
+  // If the account is at its limit of sessions, end the sessions that would expire first.
   const auto sessions = store_.sessions.of(account.id);
   for (std::size_t i = 0; i + base::kMaxSessionsPerAccount <= sessions.size(); ++i) {
     erase_session(sessions[i]);
@@ -96,7 +100,7 @@ CommandResult Turn::apply(const RenewSession& command) {
   SessionRow session = *store_.sessions.find(command.authority.session);
   if (session.is_renewable(now_ms())) {
     store_.sessions.erase(session);
-    session.position = position_;  // positions are in the order of expiry
+    session.position = position_;  // This keeps the sessions' positions in order of expiry.
     session.expires_ms = now_ms() + base::kSessionLifetime_ms;
     store_.sessions.insert(session);
   }
@@ -124,13 +128,15 @@ CommandResult Turn::apply(const ChangePassword& command) {
   return done(account->id);
 }
 
-// Hidden at once: views leave out what a gone account received. The rows go in later steps.
+// The deletion takes effect at once, because all queries omit the messages that a deleted account received.
+// Later Sweep commands delete the rows.
 CommandResult Turn::apply(const DeleteAccount& command) {
   const auto account = store_.accounts.find(command.authority.account);
   if (const Verdict verdict = judge_password(account, command.checked); verdict != Verdict::done) {
     return refuse(verdict);
   }
-  // The only account may go, because the next account to register becomes the admin.
+  // The last admin may be deleted if it is the only account, because the next account to register becomes the
+  // admin.
   if (is_last_admin(account->id) && store_.accounts.names_from({}, {}, 2).size() > 1) {
     return refuse(Verdict::last_admin);
   }

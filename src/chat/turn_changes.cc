@@ -1,3 +1,5 @@
+// Applies ChangeMessage, which edits or retracts a message, adds or removes a reaction, or pins or unpins a
+// message.
 #include <algorithm>
 #include <set>
 
@@ -7,7 +9,7 @@
 namespace parley::chat {
 namespace {
 
-constexpr const char* kRetractedBody = "(message deleted)";  // clients may count on a body
+constexpr const char* kRetractedBody = "(message deleted)";  // Clients may rely on a non-empty body.
 
 }  // namespace
 
@@ -36,7 +38,7 @@ CommandResult Turn::apply(const ChangeMessage& command) {
     case MessageChange::unpin:
       changed = pin(command, message->place.conversation, details);
       break;
-    case MessageChange::delete_file:  // well_formed() rejects such a command
+    case MessageChange::delete_file:  // check_well_formed() rejects such a command.
       break;
   }
   if (!changed || !*changed) {
@@ -115,7 +117,7 @@ Turn::Changed Turn::pin(const ChangeMessage& command, ConversationId conversatio
   return true;
 }
 
-// Nobody can unpin a message that they do not see, so such pins do not count towards base::kMaxPins.
+// A user cannot unpin a message that they do not see, so such pins do not count towards base::kMaxPins.
 Verdict Turn::check_pin_limits(AccountId account, ConversationId conversation) {
   std::vector<MessageId> pins = store_.details.pinned_in(conversation);
   const std::size_t total = pins.size();

@@ -1,3 +1,4 @@
+// Produces a command's events, and stores them for replay.
 #include <utility>
 
 #include "chat/turn.h"
@@ -18,7 +19,8 @@ void Turn::emit(std::vector<AccountId> audience, AccountId author, const Request
   events_.push_back(std::make_shared<const Event>(std::move(event)));
 }
 
-// Kept for replay, the oldest dropped for it; what is shown now is what a replay will show.
+// Drops the oldest stored events if the table exceeds its limits. Live events are built from the stored
+// record by the same code as replayed events, so that both look alike.
 void Turn::record(EventRecord event) {
   event.position = position_;
   has_record_ = true;

@@ -1,4 +1,5 @@
-// Deleting a file: its space, its name in messages, and the events for watchers.
+// Applies the commands that delete files. Deleting a file frees its space, removes its name from messages,
+// and produces events for watchers.
 #include <algorithm>
 #include <utility>
 
@@ -64,7 +65,7 @@ void Turn::delete_file(const FileRow& row, AccountId actor, const RequestKey* re
 void Turn::remove_file_name(MessageId id, FileId file) {
   const auto message = store_.messages.find(id);
   if (!message) {
-    return;  // the file is an account's or a room's picture, or its message has been erased
+    return;  // The file is an account's or a room's picture, or its message has been erased.
   }
   const std::vector<File> files = store_.files.used_by(holder(id));
   if (const std::string body = without_file_name(message->body, files, file); body != message->body) {

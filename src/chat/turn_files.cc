@@ -1,3 +1,4 @@
+// Applies the commands for uploads, pictures and file limits, and attaches files to messages.
 #include "base/limits.h"
 #include "chat/file_names.h"
 #include "chat/turn.h"
@@ -42,7 +43,8 @@ CommandResult Turn::apply(const NoteChunk& command) {
   }
   if (!known) {
     if (command.is_stored) {
-      return refuse(Verdict::no_such_chunk);  // nothing has kept its blob from being collected
+      // The chunk's hash was never recorded, so the scrubber may already have deleted its blob (rule 20).
+      return refuse(Verdict::no_such_chunk);
     }
     store_.files.put_chunk(command.file, command.number, {command.hash, command.size_bytes, false});
   } else if (command.is_stored && !known->is_stored) {

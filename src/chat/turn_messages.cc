@@ -1,3 +1,4 @@
+// Applies SendMessage, MarkRead and DeleteMessages.
 #include <algorithm>
 #include <map>
 #include <utility>
@@ -9,7 +10,8 @@
 namespace parley::chat {
 namespace {
 
-// Leaves what a retry can tell, too.
+// Removes the parts of `message` that cannot be rebuilt from the stored result, so that the first response
+// and the response to a retry are equal.
 void make_answer(Message& message, const SendMessage& command) {
   message.details = {};
   if (command.body.empty()) {
@@ -30,7 +32,7 @@ CommandResult Turn::apply(const SendMessage& command) {
   }
   const AccountId sender = command.authority.account;
   const auto recipient = store_.accounts.find_alive(command.recipient);
-  // Rule 17: a name is not an account.
+  // The name may now belong to a different account than the sender intended (rule 17).
   if (!recipient || (!command.recipient_id.is_none() && command.recipient_id != recipient->id)) {
     return refuse(Verdict::no_such_recipient);
   }
@@ -70,7 +72,8 @@ CommandResult Turn::send_to_room(const SendMessage& command) {
 std::vector<AccountId> Turn::mentioned_by(const SendMessage& command, const Listeners& members) {
   std::vector<AccountId> mentioned;
   for (const std::string& typed : mentions_in(command.body)) {
-    const std::string bare = typed.substr(0, typed.find_last_not_of("._-") + 1);  // "Ask @ann."
+    // Trailing punctuation may belong to the sentence and not to the name, as in "Ask @ann."
+    const std::string bare = typed.substr(0, typed.find_last_not_of("._-") + 1);
     if (bare == "all" && owns(store_, *store_.rooms.seat(command.room, command.authority.account))) {
       return {AccountId()};
     }
@@ -94,12 +97,13 @@ Message Turn::append(const SendMessage& command, ConversationId conversation, La
                  command.request.id,
                  command.body};
   if (!command.files.empty()) {
-    // Search, quotes and clients that know no files go by the body.
+    // A message without text gets the file names as its body, because search, quotes and clients without
+    // support for files use only the body.
     const std::string names = attach(command, conversation);
     row.body += row.body.empty() ? names : "";
   }
   Message message = to_plain_message(store_, row, sender);
-  // An answer is not lost because what it answers has gone meanwhile.
+  // If the quoted message has been deleted in the meantime, the reply is sent as an ordinary message.
   const auto answered = command.reply_to.is_none() ? std::nullopt : store_.messages.place(command.reply_to);
   const bool is_reply = answered && answered->conversation == conversation && sees(store_, sender, *answered);
   store_.messages.insert(std::move(row));
@@ -127,7 +131,9 @@ std::size_t Turn::erase_details(MessageId id) {
 CommandResult Turn::apply(const MarkRead& command) {
   const AccountId reader = command.authority.account;
   CommandResult result = done(reader);
-  std::map<AccountId, std::vector<MessageId>> read_of;  // by sender; none: who does not see it any more
+  // The newly read messages, grouped by sender. Messages that their sender no longer sees are grouped under
+  // none.
+  std::map<AccountId, std::vector<MessageId>> read_of;
   for (const MessageId id : command.message_ids) {
     const auto place = store_.messages.place(id);
     const auto pair = place ? store_.conversations.members(place->conversation) : std::nullopt;
@@ -174,7 +180,6 @@ CommandResult Turn::apply(const DeleteMessages& command) {
   return result;
 }
 
-// Whether `account` saw it. The row goes with its last viewer.
 bool Turn::delete_from_view(const MessagePlace& place, AccountId account) {
   const auto pair = store_.conversations.members(place.conversation);
   if (!pair || !pair->has(account)) {
@@ -189,7 +194,7 @@ bool Turn::delete_from_view(const MessagePlace& place, AccountId account) {
   const Lane hides = is_sender ? kLaneHiddenFromSender : kLaneHiddenFromRecipient;
   const Lane hidden_from_peer = is_sender ? kLaneHiddenFromRecipient : kLaneHiddenFromSender;
   const bool peer_alive = store_.is_alive(peer);
-  // What a gone account received is hidden from both.
+  // Messages that a deleted account received are hidden from the sender too.
   if ((place.lane & hides) != 0 || (is_sender && !peer_alive)) {
     return false;
   }

@@ -1,3 +1,5 @@
+// Applies the commands for rooms: creating and updating a room, changing its members and owners, and setting
+// a member's read position.
 #include <algorithm>
 #include <utility>
 
@@ -54,7 +56,8 @@ CommandResult Turn::apply(const JoinOrLeave& command) {
     return done(self.front());
   }
   const auto room = store_.rooms.find(command.room);
-  // Who comes first would own it, and could delete all that was kept.
+  // Only an admin may join an archived room that has no possible owner left. The first account to join
+  // becomes the owner, and could delete all the archived messages.
   if (command.joins && room->is_archived && owner_candidates(room->id, 1).empty() &&
       !may_administer(command.authority)) {
     return refuse(Verdict::not_admin);
@@ -127,7 +130,7 @@ Verdict Turn::add_members(const Room& room, std::vector<AccountId>& accounts, Ac
     }
   }
   if (has_format(StateFormat::fourth)) {
-    ensure_owner(room.id);  // all earlier members may be disabled
+    ensure_owner(room.id);  // All earlier members may be disabled.
   }
   return Verdict::done;
 }
@@ -153,7 +156,8 @@ void Turn::remove_members(RoomId room, const std::vector<AccountId>& accounts) {
   store_.rooms.erase_seats(room, accounts);
   ensure_owner(room);
   if (const auto left = store_.rooms.find(room); left->member_count == 0 && left->by_invitation) {
-    store_.rooms.update(*left, "");  // nobody can come in again: its name is free
+    // An empty private room can never be joined again, so clear its key to make its name available.
+    store_.rooms.update(*left, "");
   }
 }
 

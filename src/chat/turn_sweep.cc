@@ -1,3 +1,5 @@
+// Applies the maintenance commands, above all Sweep, which deletes expired rows and cleans up after deleted
+// accounts.
 #include <algorithm>
 #include <map>
 #include <utility>
@@ -8,8 +10,8 @@
 namespace parley::chat {
 namespace {
 
-constexpr std::size_t kSeeksOfConversation = 4;  // what looking into one costs, in rows
-constexpr std::size_t kRowsOfSeat = 3;           // with its room, and the next owner
+constexpr std::size_t kSeeksOfConversation = 4;  // The cost of examining one conversation, counted in rows.
+constexpr std::size_t kRowsOfSeat = 3;           // The membership, its room, and the room's next owner.
 constexpr Lane kLanes = 16;
 
 bool is_due(const StateRow& row, const FormatLimits& limits, const ResultTable::Key& key) {
@@ -17,7 +19,7 @@ bool is_due(const StateRow& row, const FormatLimits& limits, const ResultTable::
          row.stamp.cluster_time_ms - key.cluster_time_ms >= base::kResultLifetime_ms;
 }
 
-// Of sessions, guesses, links and files.
+// Returns the earliest cluster time at which a session, failed login, link or file expires.
 std::optional<std::int64_t> first_expiry_ms(Store& store) {
   return std::ranges::min({store.sessions.first_expiry_ms(), store.guesses.first_expiry_ms(),
                            store.access.first_expiry_ms(), store.files.first_expiry_ms()},
@@ -27,7 +29,7 @@ std::optional<std::int64_t> first_expiry_ms(Store& store) {
 
 }  // namespace
 
-// Rule 9: at most max_rows_per_command rows, the rest with the next sweep.
+// Touches at most max_rows_per_command rows, and leaves the remaining work to the next Sweep (rule 9).
 CommandResult Turn::apply(const Sweep&) {
   std::size_t budget = limits_.max_rows_per_command;
   sweep_sessions(budget);
@@ -46,10 +48,10 @@ CommandResult Turn::apply(const Sweep&) {
 // StateMachine::apply has already raised the format.
 CommandResult Turn::apply(const RaiseFormat&) { return done({}); }
 
-// Cluster time has passed, which is all.
+// StateMachine::apply has already advanced cluster time, which is the only purpose of a Tick.
 CommandResult Turn::apply(const Tick&) { return done({}); }
 
-// What is compared, the state machine notes by itself.
+// StateMachine::apply itself records the state hash for the comparison.
 CommandResult Turn::apply(const CompareStates&) { return done({}); }
 
 void Turn::sweep_sessions(std::size_t& budget) {
@@ -66,8 +68,12 @@ void Turn::sweep_sessions(std::size_t& budget) {
   }
 }
 
+// Cleans up after deleted accounts, one account at a time and in three phases: notify the accounts that had a
+// direct conversation with it, remove it from its rooms, and erase its direct messages.
 void Turn::sweep_deletions(std::size_t& budget) {
-  bool told_somebody = false;  // one event for a watcher and position
+  // A position can have only one stored event, so the loop stops before a step that could record a second
+  // event.
+  bool told_somebody = false;
   while (budget > 0) {
     auto deletion = store_.accounts.next_deletion();
     if (!deletion) {
@@ -102,7 +108,8 @@ void Turn::sweep_deletions(std::size_t& budget) {
   }
 }
 
-// Whether nothing is left to clear.
+// Erases the deleted account's direct messages, conversation by conversation. Returns whether all
+// conversations are finished.
 bool Turn::sweep_deletion(Deletion& deletion, std::size_t& budget) {
   while (budget > 0) {
     const auto members = store_.conversations.of(deletion.account, deletion.after_peer,
@@ -121,8 +128,9 @@ bool Turn::sweep_deletion(Deletion& deletion, std::size_t& budget) {
   return false;
 }
 
-// What the gone account received, and what it sent to a peer that has deleted it; everything, the
-// conversation too, once there is nobody to see it. Whether all of that is gone.
+// Erases the messages that the deleted account received, and the messages that it sent and the other account
+// has deleted. If neither account exists any more, erases all messages and the conversation itself. Returns
+// false if the budget ran out first.
 bool Turn::clear_conversation(AccountId gone, const MemberRow& member, std::size_t& budget) {
   const Pair pair = pair_of(gone, member.peer);
   const bool nobody_left = pair.is_self() || !store_.is_alive(member.peer);

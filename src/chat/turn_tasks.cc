@@ -6,15 +6,15 @@ namespace parley::chat {
 namespace {
 
 // What each step is charged against a sweep's budget, in rows.
-constexpr std::size_t kRowsOfOwnerCheck = 4;    // the seat, the first candidate, its promotion, the event
-constexpr std::size_t kRowsOfDeletedFile = 4;   // the file, two rows of `space`, a task
-constexpr std::size_t kRowsOfFileUse = 3;       // the message, its original text, its details
-constexpr std::size_t kRowsOfAccountCheck = 4;  // the account, its standing, two tasks
+constexpr std::size_t kRowsOfOwnerCheck = 4;    // Membership, first candidate, promotion, event.
+constexpr std::size_t kRowsOfDeletedFile = 4;   // File, two rows of `space`, task.
+constexpr std::size_t kRowsOfFileUse = 3;       // Message, original text, details.
+constexpr std::size_t kRowsOfAccountCheck = 4;  // Account, status, two tasks.
 
 }  // namespace
 
 void Turn::queue_account_tasks(AccountId account) {
-  // A deleted account is removed from its rooms, which appoints the next owners.
+  // A deleted account needs no task for owners: a Sweep removes it from its rooms, which appoints new owners.
   if (store_.is_alive(account) && !store_.rooms.seats_of(account, {}, 1).empty()) {
     store_.tasks.put({.kind = TaskKind::ensure_owners, .subject = account.value(), .actor = account});
   }
@@ -33,7 +33,7 @@ void Turn::sweep_tasks(std::size_t& budget) {
     if (!task) {
       return;
     }
-    --budget;  // for the task's own row
+    --budget;  // Charges for the task's own row.
     if (!advance(*task, budget)) {
       store_.tasks.put(*task);
       return;

@@ -1,5 +1,6 @@
-// The words of chat as types.
-// Owned by: nobody, values. Any thread.
+// The basic value types of the chat: ids, accounts, messages and files.
+//
+// Throughout this layer, an id is "none" if it has its default value of zero (see is_none()).
 #pragma once
 
 #include <array>
@@ -17,35 +18,39 @@ namespace parley::chat {
 
 using base::Position;
 
-// An account's id is the position of the entry that created it: never used again.
+// The position of the entry that created the account. An id is never reused.
 using AccountId = base::StrongId<struct AccountIdTag>;
 // The position of the conversation's first message.
 using ConversationId = base::StrongId<struct ConversationIdTag>;
-// A room is a conversation. Its id is the position that made it.
+// A room is a kind of conversation. Its id is the position of the entry that created the room.
 using RoomId = ConversationId;
-// The position of the entry that sent it.
+// The position of the entry that sent the message.
 using MessageId = base::StrongId<struct MessageIdTag>;
-// The position of the entry that began its upload.
+// The position of the entry that began the file's upload.
 using FileId = base::StrongId<struct FileIdTag>;
-// Counts the passwords an account has had: 1 at creation.
+// Is 1 for a new account, and increases with each change of the account's password.
 using PasswordVersion = base::StrongId<struct PasswordVersionTag>;
 
 // Determines which tables a state has and which rules commands follow (docs/state-machine.md).
 enum class StateFormat : std::uint8_t { first = 1, teams = 2, files = 3, fourth = 4 };
 inline constexpr StateFormat kNewestStateFormat = StateFormat::fourth;
 
-// What is kept of a token (SHA-256 or BLAKE2b-256 of its 32 random bytes). The token itself is never stored.
+// Identifies a session. It is the SHA-256 hash of the 32 random bytes in the session's token. The token
+// itself is never stored.
 struct SessionHash {
   std::array<std::uint8_t, 32> bytes{};
   auto operator<=>(const SessionHash&) const = default;
   [[nodiscard]] bool is_none() const { return *this == SessionHash{}; }
 };
 
-// Put on each command by the leader that appends it (docs/architecture.md, Time). The state machine has no
-// other clock.
+// The times that the leader adds to a command when it appends the command to the log (docs/architecture.md,
+// Time). The state machine has no other clock.
 struct Stamp {
-  std::int64_t cluster_time_ms = 0;  // decides expiry; never goes back; starts at 0 with the cluster
-  std::int64_t wall_unix_ms = 0;     // sent_at, and the bound of new request ids; nothing else
+  // Decides every expiry. It is 0 when the cluster is bootstrapped, and never decreases.
+  std::int64_t cluster_time_ms = 0;
+  // Provides the dates that users see, and the upper bound for new request ids. The edit window is also
+  // measured in wall time.
+  std::int64_t wall_unix_ms = 0;
   auto operator<=>(const Stamp&) const = default;
 };
 
@@ -56,26 +61,27 @@ struct Account {
   bool operator==(const Account&) const = default;
 };
 
-// The beginning of a message.
+// The beginning of a message, as it is shown in a reply or as a room's last message.
 struct Quote {
-  MessageId id;      // none: there is no quote
-  AccountId sender;  // none: the message is gone
+  MessageId id;      // None if there is no quote.
+  AccountId sender;  // None if the quoted message no longer exists or is hidden from the viewer.
   std::string sender_name;
   std::string text;
   std::int64_t sent_at_unix_ms = 0;
   bool operator==(const Quote&) const = default;
 };
 
+// All reactions to one message that use the same emoji.
 struct Reaction {
   std::string emoji;
   std::vector<AccountId> accounts;
-  std::vector<std::string> names;  // of the first
+  std::vector<std::string> names;  // The names of the first base::kMaxNamesShown of `accounts`.
   bool operator==(const Reaction&) const = default;
 };
 
-// What its sender says of a file.
+// The properties of a file, as declared by its uploader.
 struct FileLabel {
-  std::string name;  // empty: it is gone
+  std::string name;  // Empty if the file was deleted.
   std::string media_type;
   std::uint64_t size_bytes = 0;
   std::uint32_t width = 0;
@@ -91,20 +97,20 @@ struct File {
   [[nodiscard]] bool is_gone() const { return label.name.empty(); }
 };
 
-// What most messages do not have.
+// The optional parts of a message. They are stored separately because most messages have none of them.
 struct MessageDetails {
-  Position version;  // of its last change
+  Position version;  // The position of the last change to the message, or none if it is unchanged.
   Quote reply_to;
   std::int64_t edited_at_unix_ms = 0;
   bool is_retracted = false;
   bool is_pinned = false;
   std::vector<Reaction> reactions;
-  std::vector<AccountId> mentioned;  // none among them: everybody
+  std::vector<AccountId> mentioned;  // A none id stands for @all.
   std::vector<File> files;
   bool operator==(const MessageDetails&) const = default;
 };
 
-// Shared by its holders, and compared by value.
+// A shared pointer to an immutable value. Unlike std::shared_ptr, == compares the values.
 template <class T>
 struct Shared : std::shared_ptr<const T> {
   Shared() = default;
@@ -119,17 +125,17 @@ struct Message {
   MessageId id;
   ConversationId conversation;
   AccountId sender;
-  AccountId recipient;  // none: a room
+  AccountId recipient;  // None for a message in a room.
   std::string sender_name;
-  std::string recipient_name;  // or the room's
+  std::string recipient_name;  // For a message in a room, the room's name.
   std::string body;
   std::int64_t sent_at_unix_ms = 0;
   bool read = false;
-  std::string request_id;  // text form; only in its author's views
+  std::string request_id;  // In text form. Empty unless the viewer is the message's author.
   SharedDetails details;
   bool operator==(const Message&) const = default;
 
-  // About, in memory or in an answer.
+  // Estimates the message's size in memory or in a response.
   [[nodiscard]] std::size_t size_bytes() const {
     constexpr std::size_t kFixedBytes = 256;
     constexpr std::size_t kDetailBytes = 1'024;

@@ -24,7 +24,7 @@ Error invalid(std::string reason, std::string_view field, std::string limit, std
   return error;
 }
 
-// "new_password" as people say it.
+// Converts a field name for use in a message: "new_password" becomes "the new password".
 std::string in_words(std::string_view field) {
   std::string words = "the " + std::string(field);
   std::ranges::replace(words, '_', ' ');
@@ -37,7 +37,7 @@ base::Result<std::string> check_name(std::string_view text, std::string_view fie
   constexpr std::string_view kRule = "1 to 32 of a-z 0-9 . _ -";
   std::string folded = fold_name(text);
   if (!is_name(folded)) {
-    // An answer does not carry back whatever was sent.
+    // The error quotes the text only if it is short, so that a response never echoes arbitrarily large input.
     const std::string what = text.empty() ? in_words(field) + " is empty"
                              : text.size() > base::kMaxNameBytes
                                  ? in_words(field) + " is too long"
@@ -90,7 +90,7 @@ base::Result<std::vector<MessageId>> check_message_ids(std::span<const std::uint
   checked.reserve(ids.size());
   std::unordered_set<std::uint64_t> seen;
   for (const std::uint64_t id : ids) {
-    // Positions are SQLite's integers, which are signed.
+    // Ids are stored as SQLite integers, which are signed.
     if (id == 0 || id > static_cast<std::uint64_t>(std::numeric_limits<std::int64_t>::max())) {
       return std::unexpected(invalid("INVALID_MESSAGE_IDS", field, "1 to 2^63 - 1",
                                      "no message has the id " + std::to_string(id)));
@@ -125,7 +125,7 @@ bool is_utf8(std::string_view text) {
   const auto* at = reinterpret_cast<const utf8proc_uint8_t*>(text.data());
   auto left_bytes = static_cast<utf8proc_ssize_t>(text.size());
   while (left_bytes > 0) {
-    // Most text is ASCII, and every node checks every body again.
+    // Skips ASCII eight bytes at a time. Most text is ASCII, and every node validates every message body.
     constexpr utf8proc_ssize_t kWordBytes = sizeof(std::uint64_t);
     constexpr std::uint64_t kHighBits = 0x8080'8080'8080'8080;
     if (*at < 0x80) {

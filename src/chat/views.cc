@@ -26,6 +26,7 @@ std::shared_ptr<const Room> existing_room(Store& store, RoomId id) {
   return room;
 }
 
+// A visitor that builds the events for each kind of EventRecord payload.
 class Expansion {
  public:
   Expansion(const EventRecord& record, Store& store, AccountId only)
@@ -67,6 +68,8 @@ class Expansion {
                       store_.files.picture_of(holder(changed.room))},
           store_.rooms.listeners(changed.room));
     }
+    // Removed accounts are no longer in the member list. They get their own event, which has only the room's
+    // id.
     if (changed.change == MemberChange::remove) {
       add(changed.accounts,
           RoomChanged{{.id = changed.room}, changed.change, author_name_, changed.accounts});
@@ -102,7 +105,7 @@ bool sees(Store& store, AccountId account, const MessagePlace& place) {
   }
   const Pair pair = parties_of(store, place);
   const AccountId recipient = recipient_in(pair, place.lane);
-  // What a gone account received is hidden from both.
+  // Messages that a deleted account received are hidden from the sender too.
   return pair.has(account) && store.is_alive(recipient) &&
          (place.lane & (account == recipient ? kLaneHiddenFromRecipient : kLaneHiddenFromSender)) == 0;
 }
