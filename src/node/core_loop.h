@@ -53,7 +53,7 @@ struct CopyState {
   std::uint64_t id = 0;
   std::string file;
 };
-// Tells the apply thread to discard a state that differed from the majority's at `compared_at` (rule 13).
+// Tells the apply thread to set aside a state that differed from the majority's at `hashed_at` (rule 13).
 struct GiveUpState {
   base::Position counted_at;
 };
@@ -94,7 +94,7 @@ class CorePorts : public StatePorts {
   [[nodiscard]] virtual std::int64_t wall_unix_ms() = 0;
   // Reads a clock that keeps running while the machine is suspended. It measures the age of stale reads.
   [[nodiscard]] virtual BootTime boot_time() = 0;
-  // Queues a DiscardState for the apply thread. Returns false if the caller must retry later.
+  // Queues a QuarantineState for the apply thread. Returns false if the caller must retry later.
   [[nodiscard]] virtual bool give_up_state(base::Position counted_at) = 0;
   // Returns a random cluster id and state seed for a new cluster.
   [[nodiscard]] virtual FoundingSecrets make_secrets() = 0;
