@@ -467,8 +467,8 @@ void Applier::give_up_state(base::Position counted_at, SteadyTime now) {
   }
   is_given_up_ = true;
   if (state_) {
-    // If the mark cannot be written, for example to a full disk, only this process run knows about the
-    // quarantine.
+    // If the mark cannot be written, for example to a full disk, only this process run knows that the state
+    // has diverged.
     [[maybe_unused]] const auto marked = state_->give_up();
     broke(given_up());
   }

@@ -131,7 +131,7 @@ class Applier {
   // Starts copying the state to a new file. The copy is made in small steps between SQLite commits, while
   // applying continues.
   void copy_state(std::uint64_t id, const std::string& file, SteadyTime now);
-  // Stops using the state because its hash at position `hashed_at` differs from the majority's. The state
+  // Stops using the state because its hash at position `compared_at` differs from the majority's. The state
   // serves no more reads, and the node needs a snapshot.
   void give_up_state(base::Position counted_at, SteadyTime now);
   // Queues reads that have passed their read barrier. They run once the state has reached the barrier's

@@ -33,8 +33,8 @@ struct FoundingSecrets {
 class Founder {
  public:
   // `cluster_list` is the `--cluster` list, sorted by id. If it is empty, this node never bootstraps. If it
-  // names only this node, the node bootstraps a cluster of one. `stored` is entry 1, if this node's log has
-  // it. `former_members` are further nodes that must report an empty log first
+  // names only this node, the node bootstraps a cluster of one. `stored_record` is entry 1, if this node's
+  // log has it. `former_members` are further nodes that must report an empty log first
   // (BootstrapGuard::must_be_empty).
   Founder(raft::Member self, std::vector<ListedNode> listed, std::optional<raft::Founding> stored,
           std::vector<base::NodeId> former_members = {});

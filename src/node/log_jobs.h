@@ -1,4 +1,4 @@
-// GroupCommitQueue executes writes to the log in the order in which they were queued. Consecutive batches
+// LogWriteQueue executes writes to the log in the order in which they were queued. Consecutive batches
 // share one write and one sync (group commit). The other jobs compact the log, and record the members'
 // durable log positions.
 //

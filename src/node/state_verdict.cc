@@ -17,9 +17,9 @@ std::size_t count(const ToldStates& told, const std::vector<raft::Member>& voter
   }));
 }
 
-// A row that changes outside the log alters a node's recomputed hash but not its running hash. So even with
-// two nodes, it is clear which one is correct. However, if most voters have wrong rows, no hash counts as
-// correct and those voters keep running, because no leader could be elected without them.
+// A row that changes outside the log alters a node's recomputed hash but not its incremental hash. So even
+// with two nodes, it is clear which one is correct. However, if most voters have wrong rows, no hash counts
+// as correct and those voters keep running, because no leader could be elected without them.
 bool is_right(const chat::StateHash& hash, const ToldStates& told, const std::vector<raft::Member>& voters) {
   const auto was_led_there = [&](const chat::CountedState& state) { return state.kept == hash; };
   const auto has_it = [&](const chat::CountedState& state) { return state.counted == hash; };

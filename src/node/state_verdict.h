@@ -2,8 +2,8 @@
 // nodes differ from it (docs/protocol.md, rule 13). Each node runs this function itself, and nodes with the
 // same reports reach the same verdict.
 //
-// A report has two hashes. The running hash is updated as entries are applied, so it describes the rows that
-// the log should have produced. The recomputed hash is calculated from the rows that are actually there.
+// A report has two hashes. The incremental hash is updated as entries are applied, so it describes the rows
+// that the log should have produced. The recomputed hash is calculated from the rows that are actually there.
 #pragma once
 
 #include <map>
@@ -18,7 +18,7 @@ namespace parley::node {
 using ToldStates = std::map<raft::Member, chat::CountedState>;
 
 struct StateVerdict {
-  // The correct hash, if one is known. A majority of the voters reported it as their running hash, and at
+  // The correct hash, if one is known. A majority of the voters reported it as their incremental hash, and at
   // least half of the voters recomputed it from their rows.
   std::optional<chat::StateHash> right;
   // True if the hashes differ and none of them qualifies as correct.
