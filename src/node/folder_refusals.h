@@ -28,7 +28,7 @@ struct FolderOwner {
 // Returns an error message if the node must not use the folder. There are two such cases:
 // - The folder belongs to another node, which this process would impersonate.
 // - The folder holds a cluster that was bootstrapped with one node, but `--cluster` lists other nodes. Those
-// may be single-node clusters too, so users would register at nodes that do not share their data.
+//   may be single-node clusters too, so users would register at nodes that do not share their data.
 [[nodiscard]] std::optional<std::string> refuse_owner(const std::string& path, const FolderOwner& owner,
                                                       const StartedAs& started);
 

@@ -5,9 +5,9 @@
 // that needs compacted entries. When this node needs a snapshot, it downloads one and installs it in one of
 // two ways:
 // - A snapshot that is ahead of the node's committed entries is installed through Raft, and the log restarts
-// after it.
+//   after it.
 // - Any other snapshot can still replace an unusable state. The log then keeps its entries, and only records
-// the name of the new state file.
+//   the name of the new state file.
 //
 // Passive. Used only by the core loop, on the network thread.
 #pragma once
