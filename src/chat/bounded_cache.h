@@ -1,5 +1,9 @@
-// Private to chat: a map that forgets. Two generations: when the young one is full the old one goes, so at
-// most 2 × `limit` entries stay and what is used stays. Only ever a copy of rows: cleared after a rollback.
+// BoundedCache is an approximate LRU cache of at most 2 × `limit` entries. Private to src/chat. Not
+// thread-safe.
+//
+// New and recently used entries are in the young generation. When that generation is full, it replaces the
+// old generation, whose entries are dropped. The cache only holds copies of database rows, so its owner must
+// clear it when a rollback makes the copies invalid.
 #pragma once
 
 #include <boost/unordered/unordered_flat_map.hpp>
@@ -13,7 +17,7 @@ class BoundedCache {
  public:
   explicit BoundedCache(std::size_t limit) : limit_(limit) {}
 
-  // Good until the next call that is not const.
+  // Returns null if `key` is not cached. The pointer is valid until the next call of any method.
   [[nodiscard]] const Value* find(const Key& key) {
     if (const auto at = young_.find(key); at != young_.end()) {
       return &at->second;

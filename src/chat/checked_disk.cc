@@ -27,18 +27,18 @@ namespace {
 constexpr std::string_view kWal = "-wal";
 constexpr std::string_view kSums = "-sums";
 constexpr std::string_view kMagic = "PARLSUM1";
-constexpr std::size_t kHeadBytes = 16;  // magic, salt of the WAL, checksum of both
-// SQLite's file format, "The WAL File Format".
+constexpr std::size_t kHeadBytes = 16;  // Magic, the WAL's salt, and a CRC of both.
+// Sizes and offsets from the section "The WAL File Format" of SQLite's documentation.
 constexpr std::size_t kWalHeadBytes = 32;
 constexpr std::size_t kFrameHeadBytes = 24;
 constexpr std::size_t kFrameBytes = kFrameHeadBytes + PageSums::kPageBytes;
 constexpr std::size_t kSaltAt = 16;
-constexpr std::size_t kIndexHeadBytes = 96;  // "The WAL-Index File Format": twice the same
+constexpr std::size_t kIndexHeadBytes = 96;  // Two copies of the header; see "The WAL-Index File Format".
 constexpr std::size_t kFrameSaltAt = 8;
 constexpr std::size_t kMostUnsyncedBytes = 512UL * 1024;
 constexpr std::size_t kAllPages = std::numeric_limits<std::size_t>::max();
 
-// 0: it is not there.
+// Reads a big-endian 32-bit number at offset `at`. Returns 0 if `bytes` is too short.
 std::uint32_t big_endian(std::string_view bytes, std::size_t at) {
   std::uint32_t value = 0;
   for (std::size_t i = 0; i < sizeof(value) && at + sizeof(value) <= bytes.size(); ++i) {
@@ -47,7 +47,7 @@ std::uint32_t big_endian(std::string_view bytes, std::size_t at) {
   return value;
 }
 
-// Each time that a WAL is begun anew it is one more.
+// SQLite increments the salt each time that it restarts the WAL.
 std::uint32_t salt_of(std::string_view wal_head) { return big_endian(wal_head, kSaltAt); }
 
 std::string head_of_sums(std::uint32_t salt) {
@@ -57,22 +57,24 @@ std::string head_of_sums(std::uint32_t salt) {
   return head;
 }
 
-// A database and its WAL, as all connections of this process see them.
+// The checksums of one database and its WAL, shared by all connections of this process.
 struct Database {
   PageSums pages;
   PageSums frames;
-  std::atomic<std::uint32_t> salt = 0;       // of the WAL that there is; 0: none
-  std::atomic<bool> has_new_frames = false;  // since the last checkpoint that came to its end
+  std::atomic<std::uint32_t> salt = 0;       // Of the current WAL; zero if there is no WAL.
+  std::atomic<bool> has_new_frames = false;  // Frames were written since the last completed checkpoint.
   std::atomic<bool> is_checked = false;
   std::atomic<bool> is_damaged = false;
-  std::atomic<void volatile*> wal_index = nullptr;  // its first region, mapped while a connection is open
+  // The first region of SQLite's shared-memory WAL index. It stays mapped while any connection is open.
+  std::atomic<void volatile*> wal_index = nullptr;
 };
 
-// Where `size` bytes at `at` are one whole page; nothing: they are something else.
+// Returns the page number if the `size` bytes at offset `at` are exactly one page of the database.
 std::optional<std::size_t> page_at(std::size_t at, std::size_t size) {
   const bool is_page = size == PageSums::kPageBytes && at % PageSums::kPageBytes == 0;
   return is_page ? std::optional(at / PageSums::kPageBytes) : std::nullopt;
 }
+// Returns the frame number if the `size` bytes at offset `at` are exactly the page of one WAL frame.
 std::optional<std::size_t> frame_at(std::size_t at, std::size_t size) {
   const std::size_t begin = kWalHeadBytes + kFrameHeadBytes;
   const bool is_page = size == PageSums::kPageBytes && at >= begin && (at - begin) % kFrameBytes == 0;
@@ -88,12 +90,14 @@ struct CheckedDisk::State {
   ~State() { sqlite3_vfs_unregister(&vfs); }
 
   [[nodiscard]] std::shared_ptr<Database> find(const std::string& path);
-  // Whoever writes begins with what is on the disk: the file may be another than before.
+  // Returns the checksums of the database at `path`, loading them from disk if no connection has them open. A
+  // new writer passes `must_reload`, because the file may have been replaced since they were loaded.
   [[nodiscard]] std::shared_ptr<Database> get(const std::string& path, bool begins_anew);
   void load(const std::string& path, Database& database) const;
   [[nodiscard]] int save(const std::string& path, Database& database) const;
   [[nodiscard]] int try_to_save(const std::string& path, Database& database) const;
-  // On the disk, too: a part that is written later would make the rest count again.
+  // Discards all page checksums and empties the checksum file. If the file kept its blocks, the next save()
+  // would write a valid header and so make the outdated blocks valid again.
   [[nodiscard]] int forget_all(const std::string& path, Database& database) const;
 
   struct Calls;
@@ -103,25 +107,26 @@ struct CheckedDisk::State {
   sqlite3_io_methods methods{};
   sqlite3_vfs vfs{};
   std::mutex mutex;
-  std::map<std::string, std::weak_ptr<Database>> databases;  // guarded by mutex; by path
+  std::map<std::string, std::weak_ptr<Database>> databases;  // By path; guarded by mutex.
 };
 
-// What SQLite calls. It gives szOsFile bytes to each file: ours first, the real one behind.
+// The callbacks of the VFS. SQLite allocates szOsFile bytes for each open file. They hold a Slot, followed by
+// the file object of the wrapped VFS.
 struct CheckedDisk::State::Calls {
   enum class Kind : std::uint8_t { other, database, wal };
   struct Open {
     State* state;
     Kind kind;
-    std::string path;  // of the database
+    std::string path;  // The database's path, also if this file is its WAL.
     std::shared_ptr<Database> database;
-    bool is_gentle = false;          // a checkpoint beside writes it
-    std::size_t unsynced_bytes = 0;  // counted where that is so
+    bool is_gentle = false;          // True for the connection that runs background checkpoints.
+    std::size_t unsynced_bytes = 0;  // Counted only if syncs_incrementally is set.
   };
   struct Slot {
     sqlite3_file base;
     Open* open;
   };
-  // NOLINTBEGIN(cppcoreguidelines-pro-type-reinterpret-cast): SQLite's way to have files of one's own
+  // NOLINTBEGIN(cppcoreguidelines-pro-type-reinterpret-cast): the VFS API extends sqlite3_file by casting
   static Slot& slot(sqlite3_file* file) { return *reinterpret_cast<Slot*>(file); }
   static sqlite3_file* real(sqlite3_file* file) { return reinterpret_cast<sqlite3_file*>(&slot(file) + 1); }
   // NOLINTEND(cppcoreguidelines-pro-type-reinterpret-cast)
@@ -142,7 +147,8 @@ struct CheckedDisk::State::Calls {
       if (open->kind == Kind::wal) {
         open->path.resize(open->path.size() - kWal.size());
       }
-      // A connection beside the one that writes makes no file, and shares what that knows.
+      // Only the writer opens the database with SQLITE_OPEN_CREATE. All other connections share the writer's
+      // checksums.
       const bool writes =
           (flags & (SQLITE_OPEN_CREATE | SQLITE_OPEN_MAIN_DB)) == (SQLITE_OPEN_CREATE | SQLITE_OPEN_MAIN_DB);
       open->is_gentle = open->kind == Kind::database && !writes && (flags & SQLITE_OPEN_READWRITE) != 0;
@@ -172,13 +178,15 @@ struct CheckedDisk::State::Calls {
       if (const auto frame = frame_at(at, bytes.size())) {
         agrees = database.frames.agrees(*frame, bytes);
       } else if (const auto whole = frame_at(at + kFrameHeadBytes, bytes.size() - kFrameHeadBytes)) {
-        // SQLite looks for the end of what was committed, by checksums of its own.
+        // SQLite reads a whole frame, with its header, when it recovers the WAL. It verifies such a frame
+        // with its own checksums, so the page's checksum is only recorded here.
         database.frames.wrote(*whole, bytes.substr(kFrameHeadBytes));
       }
     } else if (const auto page = page_at(at, bytes.size()); page && database.is_checked) {
       agrees = database.pages.agrees(*page, bytes);
       if (!agrees && database.frames.has_anywhere(bytes)) {
-        // Somebody looks at the state with SQLite's own tools, which brought what the WAL has into it.
+        // The page equals a frame of the WAL, so it is not damaged: another process, such as the sqlite3
+        // shell, has checkpointed the WAL.
         database.pages.wrote(*page, bytes);
         agrees = true;
       }
@@ -190,7 +198,8 @@ struct CheckedDisk::State::Calls {
     return SQLITE_OK;
   }
 
-  // The log is on the same disk, and does not wait for a flood.
+  // Syncs after every kMaxUnsyncedBytes. The Raft log is on the same disk, and one large sync at the end of a
+  // checkpoint would stall the log's writes.
   static int sync_some(sqlite3_file* file, int size) {
     Open& open = open_file(file);
     open.unsynced_bytes += static_cast<std::size_t>(size);
@@ -224,7 +233,8 @@ struct CheckedDisk::State::Calls {
     } else if (open.kind == Kind::wal && at == 0 && bytes.size() == kWalHeadBytes) {
       open.database->salt = salt_of(bytes);
       if (open.database->has_new_frames.exchange(false)) {
-        // It was another process that emptied the WAL into the database.
+        // The WAL is restarting although this process has not checkpointed its frames. Another process must
+        // have done that, so the page checksums are outdated.
         return code == SQLITE_OK ? open.state->forget_all(open.path, *open.database) : code;
       }
     } else if (open.kind == Kind::database) {
@@ -247,7 +257,7 @@ struct CheckedDisk::State::Calls {
     if (open.kind != Kind::database) {
       return real(file)->pMethods->xSync(real(file), flags);
     }
-    // Before: what comes meanwhile is new.
+    // Clear the flag before the sync, so that frames written during the sync still count as new.
     const bool had_new_frames = open.database->has_new_frames.exchange(false);
     const int code = real(file)->pMethods->xSync(real(file), flags);
     if (code != SQLITE_OK) {
@@ -288,7 +298,7 @@ CheckedDisk::State::State(const std::string& real_name)
     : real(sqlite3_vfs_find(real_name.empty() ? nullptr : real_name.c_str())),
       name("parley-checked-" + std::to_string(std::bit_cast<std::uintptr_t>(this))) {
   base::ensure(real != nullptr, "the VFS below is registered");
-  methods.iVersion = 2;  // without mapped memory, which nobody would check
+  methods.iVersion = 2;  // Version 3 adds memory-mapped reads, which would bypass the checksums.
   methods.xClose = Calls::close;
   methods.xRead = Calls::read;
   methods.xWrite = Calls::write;
@@ -344,8 +354,9 @@ std::shared_ptr<Database> CheckedDisk::State::get(const std::string& path, bool 
   return database;
 }
 
-// A WAL may have been begun anew once since they were written: what it has now is all that has changed. How
-// much of that is in the database already, and synced, nobody knows.
+// Loads the checksum file if it was saved for the current WAL or for the one before. In both cases, only the
+// pages in the current WAL can have changed since the file was saved. Their checksums are discarded, because
+// it is unknown which of those pages have already reached the database on disk.
 void CheckedDisk::State::load(const std::string& path, Database& database) const {
   const auto wal = VfsFile::open(*real, path + std::string(kWal));
   const std::string wal_head = wal ? wal->read(0, kWalHeadBytes) : "";
@@ -359,7 +370,7 @@ void CheckedDisk::State::load(const std::string& path, Database& database) const
       for (std::size_t at = kWalHeadBytes; at + kFrameBytes <= end; at += kFrameBytes) {
         const std::string frame = wal->read(at, kFrameHeadBytes);
         if (big_endian(frame, kFrameSaltAt) != database.salt) {
-          break;  // of a WAL before this one
+          break;  // This frame is left over from an earlier WAL.
         }
         database.pages.forget(big_endian(frame, 0) - 1U, 1);
       }
@@ -367,7 +378,7 @@ void CheckedDisk::State::load(const std::string& path, Database& database) const
     }
   }
   if (!head.empty()) {
-    // Where that is not possible, nothing can be written there either.
+    // An error is harmless: if the checksum file cannot be emptied, it cannot get a valid header either.
     [[maybe_unused]] const int code = forget_all(path, database);
   }
 }
@@ -388,7 +399,8 @@ int CheckedDisk::State::try_to_save(const std::string& path, Database& database)
   return code == SQLITE_OK ? file->sync() : code;
 }
 
-// A state does without them rather than with wrong ones.
+// Saves the changed checksums. If that fails, empties the checksum file, because having no checksums is
+// better than having wrong ones.
 int CheckedDisk::State::save(const std::string& path, Database& database) const {
   if (try_to_save(path, database) == SQLITE_OK) {
     return SQLITE_OK;
@@ -412,7 +424,8 @@ void CheckedDisk::begin_checking(const std::string& path, bool is_known) {
   }
 }
 
-// As a writer that dies in the middle leaves it: whoever comes next makes it anew.
+// Zeroes the header of the WAL index. To SQLite this looks as if a writer had crashed, so the next reader or
+// writer rebuilds the index from the WAL.
 void CheckedDisk::forget_moved(const std::string& path) {
   const auto database = state_->find(path);
   if (void volatile* const index = database ? database->wal_index.load() : nullptr) {

@@ -1,9 +1,13 @@
-// CheckedDisk: SQLite's files, with a checksum of each page of a state and of its WAL: SQLite itself takes a
-// flipped bit for another row, or for none. What is read and is not what was written is an error, and the
-// state is damaged from then on. The checksums are in a file beside the state ("state.db-sums"), written
-// with each checkpoint before SQLite begins its WAL anew; until then the WAL has what they lack. Without that
-// file, or where it is another WAL's, pages are learnt as they are read. Owned by: the options of a state,
-// longer than every connection. Any thread.
+// ChecksumVfs is a SQLite VFS that wraps another VFS and keeps a checksum of every page of the state and of
+// SQLite's WAL. Without it, SQLite would return a wrong row, or no row, after a bit flip on the disk. Reading
+// a page that does not match its checksum fails with SQLITE_IOERR_DATA and marks the state as damaged.
+//
+// The database's checksums are stored in a separate file, "state.db-sums". That file is updated by each
+// checkpoint, before SQLite restarts its WAL, so every page whose stored checksum is outdated is still in the
+// WAL. If the file is missing or belongs to a different WAL, each page's checksum is recorded when the page
+// is first read.
+//
+// Thread-safe. The object must outlive every connection that uses it.
 #pragma once
 
 #include <memory>
@@ -13,22 +17,23 @@ namespace parley::chat {
 
 class CheckedDisk {
  public:
-  // On top of this SQLite VFS; empty: the default one.
+  // `vfs` is the name of the VFS to wrap. An empty name selects SQLite's default VFS.
   explicit CheckedDisk(const std::string& vfs);
   CheckedDisk(const CheckedDisk&) = delete;
   CheckedDisk& operator=(const CheckedDisk&) = delete;
   ~CheckedDisk();
 
-  // For SQLite.
+  // The name under which this VFS is registered with SQLite.
   [[nodiscard]] const std::string& vfs() const;
 
-  // Of a state that is open. Until then nothing is checked: a release without checksums may have written
-  // since, and then `is_known` is false.
+  // Starts verifying the pages of the open database at `path`. Pass false for `are_checksums_current` if a
+  // release without checksums may have written to the file. The stored checksums are then discarded.
   void begin_checking(const std::string& path, bool is_known);
-  // Of a state that is open, and that nobody writes now: SQLite reads the WAL again, and brings all of it
-  // into the file once more. After a failed sync, what it took for brought there may be on no disk.
+  // Makes SQLite reread its WAL, so that the next checkpoint copies all frames to the database again. After a
+  // failed sync, frames that SQLite counts as checkpointed may be missing from the disk. The database at
+  // `path` must be open, and no connection may be writing to it.
   void forget_moved(const std::string& path);
-  // A page was read that is not what was written, by whomever.
+  // Whether any connection has read a page of this database that did not match its checksum.
   [[nodiscard]] bool is_damaged(const std::string& path) const;
 
  private:

@@ -17,8 +17,8 @@ std::size_t count_chars(std::string_view text) {
 
 std::size_t byte_of(char c) { return static_cast<unsigned char>(c); }
 
-// Of the set that opens at `at`: the index after its ']', or an error. A ']' right after the opening stands
-// for itself, and so does a '-' at either end.
+// Parses the character set whose '[' is at index `at`, and returns the index after its ']'. A ']' at the
+// start of the set is a literal character, and so is a '-' at either end.
 std::expected<std::size_t, std::string> parse_set(std::string_view text, std::size_t at,
                                                   std::bitset<256>& one_of) {
   ++at;
@@ -90,7 +90,7 @@ std::expected<Glob, std::string> Glob::parse(std::string_view pattern) {
 bool Glob::matches(std::string_view name) const {
   std::size_t step = 0;
   std::size_t at = 0;
-  // Where to go on when a step fails: after the last run, with one byte more in it.
+  // After a mismatch, backtrack to the step after the most recent `*`, and let the `*` match one more byte.
   std::optional<std::size_t> retry_step;
   std::size_t retry_at = 0;
   while (at < name.size()) {

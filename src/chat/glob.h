@@ -1,5 +1,6 @@
-// Glob: a pattern over account names: * any run, ? any character, [a-z] one of, [!a-z] none of; upper case is
-// folded as in names. Owned by: nobody, a value. Any thread.
+// Glob is a pattern that matches account names. `*` matches any sequence of characters, `?` any single
+// character, `[a-z]` any character in the set, and `[!a-z]` any character outside it. Uppercase letters in
+// the pattern are folded to lowercase, as they are in names.
 #pragma once
 
 #include <bitset>
@@ -12,15 +13,17 @@ namespace parley::chat {
 
 class Glob {
  public:
-  // At most kMaxGlobChars characters. The empty pattern matches every name. The error says what was wrong.
+  // Returns a description of the problem if the pattern is malformed or has more than kMaxGlobChars
+  // characters. The empty pattern matches every name.
   [[nodiscard]] static std::expected<Glob, std::string> parse(std::string_view pattern);
 
   [[nodiscard]] bool matches(std::string_view name) const;
-  // What every match begins with: bounds the names to look at.
+  // The literal text that every matching name starts with. It limits the range of names that a query scans.
   [[nodiscard]] const std::string& prefix() const { return prefix_; }
 
  private:
-  // A name is ASCII, so a step is a set of bytes, or any run of bytes.
+  // One element of the pattern: either `*`, or the set of bytes that one character may be. Names are ASCII,
+  // so each character is one byte.
   struct Step {
     bool any_run = false;
     std::bitset<256> one_of;

@@ -1,4 +1,5 @@
-// Private to chat: whole lanes, merged by id: one seek for each lane, and one for each message taken.
+// LaneMerge merges lanes (see chat/lanes.h) into one sequence of message ids, in ascending or descending
+// order. It costs one index seek for each lane and one for each message taken. Private to src/chat.
 #pragma once
 
 #include <optional>
@@ -12,16 +13,18 @@ namespace parley::chat {
 
 class LaneMerge {
  public:
-  // Ids beyond `from`, which is not among them.
+  // The sequence starts after `from`: it has only lower ids if `newest_first` is set, and otherwise only
+  // higher ids.
   LaneMerge(MessageTable& messages, bool newest_first, MessageId from)
       : messages_(messages), newest_first_(newest_first), from_(from) {}
 
+  // Adds those messages in the given lanes whose ids are greater than `only_above`.
   void add(ConversationId conversation, const std::vector<Lane>& lanes, MessageId only_above = {}) {
     for (const Lane lane : lanes) {
       push({newest_first_ ? from_ : std::max(from_, only_above), conversation, lane, only_above});
     }
   }
-  // One message by itself.
+  // Adds a single message, without the rest of its lane.
   void add(MessageId id) {
     if (newest_first_ ? id < from_ : id > from_) {
       heads_.push({.id = id});
@@ -50,7 +53,7 @@ class LaneMerge {
     bool operator()(const Head& a, const Head& b) const { return newest_first ? a.id < b.id : a.id > b.id; }
   };
 
-  // The one that follows it.
+  // Pushes the message that follows `head.id` in its lane onto the heap, if there is one.
   void push(Head head) {
     const auto id = newest_first_ ? messages_.last_below(head.conversation, head.lane, head.id)
                                   : messages_.first_above(head.conversation, head.lane, head.id);

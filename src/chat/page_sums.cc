@@ -11,6 +11,7 @@ namespace {
 constexpr std::size_t kPagesPerBlock = PageSums::kBlockBytes / sizeof(std::uint32_t) - 1;
 constexpr std::size_t kBytesOfSums = kPagesPerBlock * sizeof(std::uint32_t);
 
+// Never returns zero, which stands for an unknown checksum.
 std::uint32_t sum_of(std::string_view bytes) { return std::max(base::crc32c(bytes), 1U); }
 
 }  // namespace

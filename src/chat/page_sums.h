@@ -1,6 +1,6 @@
-// PageSums: what each page of a file had when it was written, as checksums. A page that is not known is
-// learnt when it is read. Kept in a file beside it, in blocks, so that little is written for few pages. Owned
-// by: a CheckedDisk. Any thread.
+// PageChecksums holds a CRC-32C for each page of one file, for use by ChecksumVfs. A page's checksum is
+// recorded when the page is written or, if it is still unknown, when the page is first read. The checksums
+// are saved in blocks, so that a change to a few pages rewrites little. Thread-safe.
 #pragma once
 
 #include <cstddef>
@@ -14,33 +14,35 @@ namespace parley::chat {
 
 class PageSums {
  public:
-  static constexpr std::size_t kPageBytes = 4096;   // SQLite's default, which every state has
-  static constexpr std::size_t kBlockBytes = 4096;  // checksums, and one of them all
+  static constexpr std::size_t kPageBytes = 4096;   // SQLite's default page size, which every state uses.
+  static constexpr std::size_t kBlockBytes = 4096;  // 1,023 page checksums and a CRC of the block.
 
   void wrote(std::size_t page, std::string_view bytes);
-  // False: the page has been changed since, and not by writing it.
+  // Returns false if `bytes` do not match the page's checksum. If the checksum is unknown, records it and
+  // returns true.
   [[nodiscard]] bool agrees(std::size_t page, std::string_view bytes);
   void forget(std::size_t first, std::size_t count);
-  // Whether some page was written with just this.
+  // Whether the checksum of `bytes` equals that of any page.
   [[nodiscard]] bool has_anywhere(std::string_view bytes);
 
-  // As save() gave them out, one block after the other. A damaged one tells nothing.
+  // Replaces all checksums with those in `blocks`, the concatenated blocks from take_dirty_blocks(). The
+  // checksums in a damaged block become unknown.
   void load(std::string_view blocks);
   struct Block {
     std::size_t offset_bytes = 0;
     std::string bytes;
   };
-  // Those that have changed since the last call.
+  // Returns the encoded blocks that have changed since the last call.
   [[nodiscard]] std::vector<Block> save();
-  // They did not get where they should.
+  // Makes the next take_dirty_blocks() return all blocks. Call it if the blocks could not be stored.
   void not_saved();
 
  private:
   void set(std::size_t page, std::uint32_t sum);
 
   std::mutex mutex_;
-  std::vector<std::uint32_t> sums_;  // guarded by mutex_; 0: not known
-  std::vector<bool> is_changed_;     // guarded by mutex_; by block
+  std::vector<std::uint32_t> sums_;  // By page; zero if unknown; guarded by mutex_.
+  std::vector<bool> is_changed_;     // By block; guarded by mutex_.
 };
 
 }  // namespace parley::chat

@@ -34,7 +34,7 @@ std::string make_page_token(const PageScope& scope, std::string_view cursor) {
   std::string text(sodium_base64_encoded_len(bytes.size(), kVariant), '\0');
   sodium_bin2base64(text.data(), text.size(), reinterpret_cast<const unsigned char*>(bytes.data()),
                     bytes.size(), kVariant);
-  text.pop_back();  // the NUL
+  text.pop_back();  // libsodium's terminating NUL.
   return text;
 }
 

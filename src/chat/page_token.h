@@ -1,5 +1,8 @@
-// Private to chat: page tokens. A token is the key of the page's last row and a tag over cluster, caller and
-// query, so that it is good for nothing else. Text form: base64url without padding.
+// Page tokens, with which a client requests the next page of a list. Private to src/chat.
+//
+// A token consists of a cursor, which is the key of the last row on the page, and a keyed hash of the cursor,
+// the cluster id and the query. It is therefore valid only for the same query in the same cluster. Tokens are
+// encoded as base64url without padding.
 #pragma once
 
 #include <optional>
@@ -14,14 +17,14 @@ namespace parley::chat {
 struct PageScope {
   TokenKey key;
   base::ClusterId cluster_id;
-  std::string query;  // kind, caller and everything asked but the page itself
+  std::string query;  // Identifies the list, e.g. by its kind, caller and filters, but not the page.
 };
 
 [[nodiscard]] std::string make_page_token(const PageScope& scope, std::string_view cursor);
-// The cursor. Nothing: not a token of this scope.
+// Returns the token's cursor, or nullopt if the token is malformed or was made for another scope.
 [[nodiscard]] std::optional<std::string> open_page_token(const PageScope& scope, std::string_view token);
 
-// The same where the cursor is an id. 0: there is no token.
+// Variants of the two functions above for a cursor that is an id. An empty token decodes to id 0.
 [[nodiscard]] std::string token_after(const PageScope& scope, std::uint64_t id);
 [[nodiscard]] std::optional<std::uint64_t> last_of_page(const PageScope& scope, std::string_view token);
 

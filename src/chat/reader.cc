@@ -33,7 +33,7 @@ StateResult<void> Reader::begin() {
   try {
     state_->db->exec("BEGIN");
     state_->in_snapshot = true;
-    state_->store.reload();  // the first read takes the snapshot
+    state_->store.reload();  // SQLite takes the read snapshot at the first read, not at BEGIN.
     return {};
   } catch (const SQLite::Exception& thrown) {
     error = describe(thrown).error;
@@ -49,7 +49,7 @@ void Reader::end() {
     return;
   }
   state_->in_snapshot = false;
-  // A read transaction has nothing to lose; it is over even where this fails.
+  // The error can be ignored: a read transaction has no changes to lose, and it ends even if this fails.
   (void)state_->db->tryExec("ROLLBACK");
 }
 

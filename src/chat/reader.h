@@ -1,6 +1,8 @@
-// Reader: queries on a read-only connection to the state file. Between begin() and end() it sees one
-// snapshot, in which the token is checked together with the data (rule 4). Owned by: the node's pool of
-// readers. One thread at a time; no snapshot is held for more than 1 s.
+// Reader answers queries from a read-only connection to the state.
+//
+// All queries between begin() and end() see the same read snapshot, so a caller's token is checked against
+// the same state as the data that it reads (rule 4). Only one thread may use a Reader at a time. A snapshot
+// must not be held for more than 1 second, because it keeps SQLite from restarting its WAL.
 #pragma once
 
 #include <cstdint>
@@ -24,11 +26,12 @@ namespace parley::chat {
 struct SessionInfo {
   AccountId account;
   std::string account_name;
-  bool is_renewable = false;                // RenewSession would extend it
-  bool was_renewed = false;                 // so every member of this cluster knew RenewSession
-  StateFormat format = StateFormat::first;  // of the snapshot
+  bool is_renewable = false;                // RenewSession would extend the session.
+  bool was_renewed = false;                 // If true, all members must have supported RenewSession.
+  StateFormat format = StateFormat::first;  // The state format of the read snapshot.
 };
-// For checking a password (outside any snapshot: argon2id takes tens of ms).
+// The data that is needed to verify a password. Argon2id takes tens of milliseconds, so the verification must
+// happen outside any read snapshot.
 struct Credentials {
   Account account;
   std::string password_hash;
@@ -42,27 +45,29 @@ struct NodeAddresses {
   std::string http_address;
 };
 struct PageRequest {
-  std::int32_t page_size = 0;  // 0: the default; above the maximum: the maximum
-  std::string page_token;      // empty: the first page
+  std::int32_t page_size = 0;  // Zero selects the default; values above the maximum are capped.
+  std::string page_token;      // Empty for the first page.
 };
 template <class T>
 struct Page {
   std::vector<T> items;
-  std::string next_page_token;  // empty: no more
+  std::string next_page_token;  // Empty on the last page.
 };
+// Selects the messages of one conversation, given by either `peer` or `conversation`. If neither is set, the
+// query selects the caller's inbox: the messages received in all direct conversations.
 struct MessageQuery {
-  std::string peer;             // empty and no conversation: the inbox
-  ConversationId conversation;  // instead of peer
+  std::string peer;             // The name of the other account in a direct conversation.
+  ConversationId conversation;  // A direct conversation or a room.
   bool unread_only = false;
   bool newest_first = false;
   PageRequest page;
-  MessageId beyond;  // where the first page begins
+  MessageId beyond;  // If set, the first page starts after this message, in the order of the list.
   bool pinned_only = false;
 };
 struct ConversationRow {
   ConversationId id;
   std::string peer_name;
-  bool peer_gone = false;
+  bool peer_gone = false;  // The peer's account is deleted.
   Message last_message;
   std::uint32_t unread_count = 0;
 };
@@ -73,14 +78,14 @@ struct UnreadRow {
 };
 struct UnreadPage {
   Page<UnreadRow> page;
-  std::uint64_t total = 0;
+  std::uint64_t total = 0;  // The unread messages in all direct conversations, not only on this page.
 };
 
-// A stretch of the event stream, for everybody: who may see an event is its audience.
+// The events of all accounts in a range of positions. Each event's audience determines who may see it.
 struct Replay {
-  std::vector<SharedEvent> events;  // after `after`, up to `through`, in order; several of one position have
-                                    // disjoint audiences
-  Position through;                 // all events up to here are in it; go on from here
+  // In position order. Events with the same position have disjoint audiences.
+  std::vector<SharedEvent> events;
+  Position through;  // `events` is complete up to this position; the next query continues here.
 };
 
 class Reader {
@@ -92,21 +97,23 @@ class Reader {
   Reader(const Reader&) = delete;
   Reader& operator=(const Reader&) = delete;
 
-  // A new snapshot: everything that the state machine has committed.
+  // Starts a read snapshot that contains everything that the state machine has committed.
   [[nodiscard]] StateResult<void> begin();
   void end();
-  [[nodiscard]] Position applied() const;            // of the snapshot
-  [[nodiscard]] base::ClusterId cluster_id() const;  // none: not founded yet
+  [[nodiscard]] Position applied() const;            // The last position that the snapshot contains.
+  [[nodiscard]] base::ClusterId cluster_id() const;  // None before the bootstrap entry is applied.
   [[nodiscard]] std::optional<TokenKey> token_key() const;
   [[nodiscard]] StateFormat format() const;
 
-  // All below: only between begin() and end(). base::Error for what the caller asked wrongly (page token,
-  // glob, nobody there); a StateError of the disk is thrown up as Code::unavailable with reason
-  // STATE_UNREADABLE.
+  // The queries below may only be called between begin() and end(). They return a base::Error for an invalid
+  // request, such as a bad page token, a bad pattern or an unknown account. A disk or SQLite failure is
+  // returned as Code::unavailable with the reason STATE_UNREADABLE.
+  //
+  // session() returns nullopt if the session is unknown or expired, or if its account is deleted.
   [[nodiscard]] base::Result<std::optional<SessionInfo>> session(const SessionHash& hash);
   [[nodiscard]] base::Result<std::optional<Credentials>> credentials(std::string_view name);
   [[nodiscard]] base::Result<std::optional<Credentials>> credentials(AccountId account);
-  [[nodiscard]] base::Result<Account> account(std::string_view name);  // NOT_FOUND
+  [[nodiscard]] base::Result<Account> account(std::string_view name);  // NOT_FOUND if the name is unknown.
   [[nodiscard]] base::Result<Page<Account>> accounts(AccountId caller, std::string_view glob,
                                                      const PageRequest& page);
   [[nodiscard]] base::Result<Page<Message>> messages(AccountId caller, const MessageQuery& query);
@@ -114,59 +121,65 @@ class Reader {
   [[nodiscard]] base::Result<UnreadPage> unread_counts(AccountId caller, const PageRequest& page);
   [[nodiscard]] base::Result<std::vector<NodeAddresses>> nodes();
 
+  // Returns a message with its edit history and, in a room, the members who have read it.
   [[nodiscard]] base::Result<MessageStory> message(AccountId caller, MessageId id);
-  // By its id, or without one by the key of its name.
+  // Looks up a room by `id` or, if `id` is none, by `key`, the folded form of its name.
   [[nodiscard]] base::Result<RoomView> room(AccountId caller, RoomId id, const std::string& key);
   [[nodiscard]] base::Result<Page<RoomView>> rooms(AccountId caller, bool joined_only,
                                                    const PageRequest& page);
   [[nodiscard]] base::Result<Page<MemberView>> members(AccountId caller, RoomId room,
                                                        const PageRequest& page);
   [[nodiscard]] base::Result<std::vector<Profile>> profiles(const std::vector<AccountId>& accounts);
+  // Returns the profiles whose name or display name contains `search_text`.
   [[nodiscard]] base::Result<Page<Profile>> people(std::string_view typed, const PageRequest& page);
 
   [[nodiscard]] base::Result<FileView> file(AccountId caller, FileId id);
-  // Of a complete file. Nothing: it has no such chunk.
+  // Returns the hash of a chunk, or nullopt if the file has no such chunk. Fails if the upload is incomplete.
   [[nodiscard]] base::Result<std::optional<base::BlobHash>> chunk(AccountId caller, FileId id,
                                                                   ChunkNumber number);
-  // Newest first; of the query count peer, conversation and page.
+  // Returns the messages that have files, newest first. Uses only `peer`, `conversation` and `page` of
+  // `query`.
   [[nodiscard]] base::Result<Page<Message>> messages_with_files(AccountId caller, const MessageQuery& query);
   [[nodiscard]] base::Result<Page<File>> uploads(AccountId caller, const PageRequest& page);
   [[nodiscard]] base::Result<FileSpace> file_space(AccountId caller);
   // The service checks that the caller of these two queries is an admin.
   [[nodiscard]] base::Result<Page<FileUsage>> file_usage(const PageRequest& page);
   [[nodiscard]] base::Result<Page<AccountFile>> account_files(const Whom& owner, const PageRequest& page);
-  // As many shelves as make some thousands.
+  // Returns the blobs that the state references in whole buckets, starting at `first_bucket`. It stops after
+  // the bucket that brings the result to 2,000 blobs or more.
   [[nodiscard]] base::Result<base::NamedBlobs> blobs(unsigned first_shelf);
   // Returns at most `limit` files that contain one of these blobs, in order of id. Checks no access rights.
   [[nodiscard]] base::Result<std::vector<OwnedFile>> files_with_blobs(
       const std::vector<base::BlobHash>& hashes, std::size_t limit);
 
-  // Whether the caller may see these is for the service to say.
+  // The following queries check no access rights. The service decides whether the caller may see the results.
   [[nodiscard]] base::Result<Registration> registration();
   [[nodiscard]] base::Result<Standing> standing(AccountId account);
   [[nodiscard]] base::Result<std::vector<Link>> links();
   [[nodiscard]] base::Result<Link> link(const LinkHash& hash);
   [[nodiscard]] base::Result<std::vector<SessionView>> sessions(AccountId account);
   [[nodiscard]] base::Result<Page<AuditEntry>> audit_log(bool admins_only, const PageRequest& page);
-  // What apply would say now, before a password is hashed in vain. `command`: CreateAccount or ResetPassword.
+  // Predicts whether the registration setting and the command's link would allow `command`, so that no
+  // password is hashed for a command that would be refused. `command` must be CreateAccount or ResetPassword.
   [[nodiscard]] base::Result<Verdict> admission(const Command& command);
   [[nodiscard]] base::Result<GuessBudget> guess_budget(NameKey name, AccountId account, const Origin& from);
 
-  // Rule 5: the remembered result of this command's request_id, if its account or its session hash matches;
-  // to be looked up in one snapshot with the failing check of token or password. Rebuilt for the given
-  // request.
+  // Returns the stored result for the command's request id, rebuilt for this command, if the result belongs
+  // to the command's account or session. When a write fails its token or password check, the service calls
+  // this in the same read snapshot, so that a retry still gets its first result (rule 5).
   [[nodiscard]] base::Result<std::optional<CommandResult>> remembered(const Command& command);
 
-  // Watch replay, one scan for all resuming watchers: events after `after`, up to `until` or the snapshot,
-  // found in at most `limit` rows (and never more than 1,000). Nothing: too old, send a resync.
+  // Returns the events of all accounts after `after`, up to `until` or the end of the snapshot, so that one
+  // scan can serve all resuming watches. Reads at most `limit` (and at most 1,000) rows each of messages and
+  // events. Returns nullopt if `after` is too old to replay, in which case the watch must be sent a resync.
   [[nodiscard]] base::Result<std::optional<Replay>> events_between(Position after, Position until,
                                                                    std::size_t limit);
-  // The same for one account, by a seek into each of its conversations: its events after `after`, oldest
-  // first, at most `limit`; fewer: there are no more in this snapshot.
+  // Like events_between(), but for a single account. Returns at most `limit` events, oldest first. Fewer than
+  // `limit` events means that the snapshot has no more.
   [[nodiscard]] base::Result<std::optional<std::vector<SharedEvent>>> events_after(AccountId account,
                                                                                    Position after,
                                                                                    std::size_t limit);
-  // The oldest `after` that can be resumed from.
+  // The lowest value of `after` from which events can still be replayed.
   [[nodiscard]] base::Result<Position> oldest_replayable();
 
  private:

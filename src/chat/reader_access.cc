@@ -1,3 +1,4 @@
+// Reader's queries about access control: registration, links, sessions, the audit log and failed logins.
 #include <ranges>
 
 #include "base/limits.h"
@@ -71,7 +72,7 @@ base::Result<Verdict> Reader::admission(const Command& command) {
   return state_->query([&]() -> base::Result<Verdict> {
     Store& store = state_->store;
     if (store.results.find(request_key(command)->id, owner_of(command))) {
-      return Verdict::done;  // rule 5: the log answers a retry
+      return Verdict::done;  // A retry must go to the log, which returns its stored result (rule 5).
     }
     if (const auto* const reset = std::get_if<ResetPassword>(&command)) {
       const auto link = store.access.link(reset->link, state_->now_ms());

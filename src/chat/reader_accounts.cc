@@ -1,3 +1,4 @@
+// Reader's query that lists the accounts whose names match a glob pattern.
 #include <algorithm>
 
 #include "base/limits.h"

@@ -1,3 +1,4 @@
+// Reader's queries that list an account's direct conversations and their unread counts.
 #include <algorithm>
 #include <limits>
 #include <utility>
@@ -33,9 +34,10 @@ std::uint32_t count_unread(Store& store, AccountId caller, const MemberRow& memb
   return static_cast<std::uint32_t>(std::min<std::int64_t>(count, std::numeric_limits<std::uint32_t>::max()));
 }
 
-// Pages go by the last message as of the first page, so that a conversation that somebody writes in meanwhile
-// is on one page and no other. Where its last message is deleted meanwhile, the one before that gives it a
-// place further back, and it comes a second time: clients know it by its id.
+// Conversations are ordered by the last message that they had at `as_of`, the position of the first page. So
+// a conversation that gets a new message during the paging still appears on exactly one page. If its last
+// message is deleted, however, it moves further down the list and can appear a second time. Clients recognize
+// such a duplicate by its id.
 struct ConversationCursor {
   Position as_of;
   MessageId below = kLastMessageId;
@@ -142,7 +144,7 @@ base::Result<UnreadPage> Reader::unread_counts(AccountId caller, const PageReque
     AccountId after(*last);
     UnreadPage counts;
     bool full = false;
-    for (const MemberRow& member : store.conversations.of(caller, {}, kMaxMembers)) {  // by the peer's id
+    for (const MemberRow& member : store.conversations.of(caller, {}, kMaxMembers)) {  // Ordered by peer id.
       const std::uint32_t unread = count_unread(store, caller, member);
       counts.total += unread;
       if (unread == 0 || member.peer <= after || full) {

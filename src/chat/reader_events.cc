@@ -1,3 +1,5 @@
+// Reader's queries that replay past events to a resumed watch. MessageSent events are rebuilt from the
+// message table, and all other events come from the event table.
 #include <algorithm>
 #include <deque>
 #include <iterator>
@@ -12,7 +14,7 @@ namespace {
 
 constexpr std::size_t kMaxRowsAtOnce = 1'000;
 
-// A message that somebody still sees.
+// Builds the MessageSent event of a message. Returns null if no account can see the message any more.
 SharedEvent sent_event(Store& store, const MessageRow& row) {
   Event event;
   if (!address(event, store, row.place)) {
@@ -25,13 +27,13 @@ SharedEvent sent_event(Store& store, const MessageRow& row) {
   return std::make_shared<const Event>(std::move(event));
 }
 
-// The kept events for one account, in order.
+// Iterates, in position order, over the events in the event table that are addressed to one account.
 class RecordsFor {
  public:
   RecordsFor(Store& store, AccountId account, Position after)
       : store_(store), account_(account), read_to_(after) {}
 
-  // None: no more.
+  // Returns the next event without consuming it, or null if there are no more.
   const SharedEvent& next() {
     while (!next_ && !(ready_.empty() && at_end_)) {
       if (ready_.empty()) {
@@ -87,7 +89,7 @@ base::Result<std::optional<Replay>> Reader::events_between(Position after, Posit
     const std::size_t rows_at_once = std::clamp<std::size_t>(limit, 1, kMaxRowsAtOnce);
     const auto messages = store.messages.between(after, replay.through, rows_at_once);
     const auto records = store.events.between(after, replay.through, rows_at_once);
-    // Where one of the two ended early, the other is only good as far.
+    // If either query reached its row limit, the replay is complete only up to that query's last row.
     if (messages.size() == rows_at_once) {
       replay.through = Position(messages.back().place.id.value());
     }
@@ -115,8 +117,8 @@ base::Result<std::optional<Replay>> Reader::events_between(Position after, Posit
   });
 }
 
-// Not the scan of events_between: the lanes of one account hold its messages alone, so what others wrote in
-// the meantime costs it nothing.
+// Unlike events_between(), this does not scan all messages. It merges the lanes of the account's own
+// conversations, so the number of messages in other conversations does not affect its cost.
 base::Result<std::optional<std::vector<SharedEvent>>> Reader::events_after(AccountId account, Position after,
                                                                            std::size_t limit) {
   using Answer = base::Result<std::optional<std::vector<SharedEvent>>>;

@@ -1,3 +1,4 @@
+// Reader's queries about files, their chunks, and the space that they use.
 #include <algorithm>
 #include <set>
 
@@ -7,8 +8,9 @@
 namespace parley::chat {
 namespace {
 
-constexpr std::size_t kFileRowsLookedAt = 2'000;  // by one query
+constexpr std::size_t kFileRowsLookedAt = 2'000;  // The number of rows after which a query stops scanning.
 
+// Whether `account` can see the message, account or room that uses a file.
 bool sees_holder(Store& store, AccountId account, Holder holder) {
   if (const auto place = store.messages.place(MessageId(holder.value()))) {
     return sees(store, account, *place);
@@ -16,6 +18,7 @@ bool sees_holder(Store& store, AccountId account, Holder holder) {
   return store.is_alive(AccountId(holder.value())) || !is_unknown_to(store, RoomId(holder.value()), account);
 }
 
+// Returns the file if `account` owns it or can see anything that uses it.
 base::Result<FileRow> file_for(Store& store, AccountId account, FileId id) {
   auto row = store.files.find(id);
   if (row && (row->owner == account || std::ranges::any_of(store.files.holders_of(id), [&](Holder holder) {
@@ -26,7 +29,8 @@ base::Result<FileRow> file_for(Store& store, AccountId account, FileId id) {
   return std::unexpected(error_of(Verdict::no_such_file));
 }
 
-// None: all. Nothing: these two have never talked.
+// Returns the conversation that `query` selects. The id is none if the query selects all conversations. The
+// result is nullopt if the caller has no conversation with the named peer.
 base::Result<std::optional<ConversationId>> conversation_asked(Store& store, AccountId caller,
                                                                const MessageQuery& query) {
   const ConversationId id = query.conversation;

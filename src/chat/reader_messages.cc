@@ -1,3 +1,4 @@
+// Reader's queries for a page of messages and for a single message.
 #include <utility>
 
 #include "base/limits.h"
@@ -32,7 +33,8 @@ base::Result<void> add_room(LaneMerge& merge, Store& store, AccountId caller, co
   return {};
 }
 
-// The lanes of a view, or the error of who asks for another's.
+// Adds to `merge` the lanes that `query` selects. Fails if the peer does not exist or if the caller is not a
+// member of the conversation.
 base::Result<void> add_lanes(LaneMerge& merge, Store& store, AccountId caller, const MessageQuery& query) {
   if (query.peer.empty() && query.conversation.is_none()) {
     for (const MemberRow& member : store.conversations.of(caller, {}, kMaxMembers)) {
@@ -71,7 +73,7 @@ std::string scope_of(Store& store, AccountId caller, const MessageQuery& query) 
   base::append_le(text, query.conversation.value());
   text.push_back(query.unread_only ? '1' : '0');
   text.push_back(query.newest_first ? '1' : '0');
-  // A name that was registered again is another peer.
+  // Use the peer's id rather than its name, because a deleted account's name can be registered again.
   const auto peer = store.accounts.find_alive(fold_name(query.peer));
   base::append_le(text, peer ? peer->id.value() : 0);
   return text + (query.pinned_only ? "pinned" : "");
@@ -133,7 +135,7 @@ base::Result<MessageStory> Reader::message(AccountId caller, MessageId id) {
     }
     MessageStory story{to_message(store, *row, caller), store.details.earlier_texts(id)};
     for (const Seat& seat : store.rooms.seats_in(row->place.conversation, {}, kMaxMembers)) {
-      // For who came later it was never unread.
+      // A member who joined after the message was sent does not count: their read position started beyond it.
       const bool has_read =
           seat.since.value() < id.value() && seat.read_up_to >= id && seat.account != row->sender;
       if (has_read && ++story.read_by_count <= base::kMaxNamesShown) {

@@ -1,3 +1,4 @@
+// Reader's queries about rooms, room members and profiles.
 #include "chat/folding.h"
 #include "chat/reader_state.h"
 

@@ -1,4 +1,5 @@
-// Private to chat: what a Reader is made of.
+// The private members of Reader, and the helpers that its queries in the reader_*.cc files share. Private to
+// src/chat.
 #pragma once
 
 #include <memory>
@@ -26,7 +27,7 @@ struct Reader::State {
   State(std::unique_ptr<SQLite::Database> opened, const FormatLimits& with)
       : db(std::move(opened)), limits(with), store(*db, kCacheRows) {}
 
-  // A query inside the snapshot; what SQLite throws becomes an error of this node.
+  // Runs `run` in the current read snapshot, and converts its exceptions to a STATE_UNREADABLE error.
   template <class Query>
   auto query(Query run) -> decltype(run()) {
     base::ensure(in_snapshot, "a query runs between begin() and end()");
@@ -39,8 +40,9 @@ struct Reader::State {
     }
   }
 
-  // A query for a page of items in the order of `key`. `fetch(last, limit)`: those behind `last`, which is
-  // none at first.
+  // Runs a query for one page of items that are ordered by their id field `key`. `query_name` identifies the
+  // query in its page tokens. `fetch(last, limit)` must return at most `limit` items that follow the id
+  // `last`, which is none for the first page.
   template <class Item, class Key>
   base::Result<Page<Item>> paged(std::string what, const PageRequest& wanted, Key Item::* key, auto fetch) {
     return query([&]() -> base::Result<Page<Item>> {

@@ -1,7 +1,7 @@
-// Private to chat: 64 bits of one row's values, the same on every machine. The rows of the state are compared
-// by the sum of these (chat/state_hash.h), so what comes out may only change with kStateHashVersion. No
-// secret is in it: it tells rows apart that a fault made different, not rows that somebody chose to look
-// alike. Owned by: nobody. Any thread.
+// RowHash computes a 64-bit hash of one row's values, which is the same on every machine. Nodes compare their
+// states by the sum of these hashes (see chat/state_hash.h), so any change to the result requires a new
+// kStateHashVersion. The hash is not cryptographic: it detects accidental differences, not rows that were
+// crafted to collide. Private to src/chat.
 #pragma once
 
 #include <algorithm>
@@ -16,7 +16,7 @@
 
 namespace parley::chat {
 
-// The replicated tables. Each number stays its table's.
+// The replicated tables. The numbers are part of the row hashes, so they must never change.
 enum class CountedTable : std::uint8_t {
   state = 0,
   account = 1,
@@ -55,7 +55,7 @@ class RowHash {
   explicit RowHash(CountedTable table)
       : table_(table), state_(mixed(static_cast<std::uint64_t>(table) ^ kFirst, kSecond)) {}
 
-  // The columns of the table, in their order.
+  // Call add() once for each column, in the table's column order.
   void add(std::int64_t number) {
     const int column = column_++;
     if (column == 0) {
@@ -73,7 +73,8 @@ class RowHash {
     add(static_cast<std::int64_t>(id.value()));
   }
   void add(Blob blob) { add(blob.bytes); }
-  // Texts and blobs. The length comes first: the same bytes, divided otherwise, are another row.
+  // Adds a text or blob. The length is hashed first, so that rows differ if the same bytes are split
+  // differently between their columns.
   void add(std::string_view bytes) {
     ++column_;
     state_ = mixed(bytes.size() ^ kSecond, state_ ^ kThird);
@@ -89,22 +90,23 @@ class RowHash {
   }
   [[nodiscard]] std::uint64_t value() const { return mixed(state_ ^ kThird, kFirst) + apart_; }
 
-  // The share of a message's lane, the one column that changes, and that of most messages: so its change can
-  // be told without reading the row.
+  // The lane's contribution to the hash of a message row. It is a separate summand because most messages
+  // change their lane, for example when they are read. The effect of such a change on the state hash can then
+  // be computed without reading the row.
   [[nodiscard]] static std::uint64_t hash_of_lane(std::int64_t message, std::int64_t lane) {
     return mixed(mixed(static_cast<std::uint64_t>(message) ^ kFirst, kThird) ^ kSecond,
                  static_cast<std::uint64_t>(lane) ^ kThird);
   }
 
  private:
-  static constexpr int kLaneColumn = 2;  // of `message`, after id and conversation
+  static constexpr int kLaneColumn = 2;  // In the `message` table, after id and conversation.
   static constexpr std::size_t kStep = 16;
-  // Odd, and half of their bits set.
+  // Mixing constants. Each is odd and has half of its bits set.
   static constexpr std::uint64_t kFirst = 0xa0761d6478bd642f;
   static constexpr std::uint64_t kSecond = 0xe7037ed1a0b428db;
   static constexpr std::uint64_t kThird = 0x8ebc6af09c88c6e3;
 
-  // Both halves of the product in one: each bit depends on all of both numbers.
+  // Returns the XOR of the two halves of the 128-bit product, so that each bit depends on both whole inputs.
   static std::uint64_t mixed(std::uint64_t a, std::uint64_t b) {
     __extension__ using Wide = unsigned __int128;
     const Wide product = static_cast<Wide>(a) * b;
@@ -129,14 +131,16 @@ template <class... Values>
   return hash.value();
 }
 
-// What the next changes of rows do to the sum, where whoever makes them has said so: to have SQLite decode a
-// row again would cost 7 % of a send, and 30 % of marking a message read. A row keeps its key.
+// The amounts by which the next statement's row changes will change the state hash, one for each row. A table
+// supplies these hints if it already has the values: reading each row back from SQLite would add 7% to the
+// cost of a send, and 30% to that of marking a message as read. A hinted change must not alter the row's key.
 struct RowHints {
   CountedTable table = CountedTable::state;
   std::span<const std::uint64_t> changes;
 };
 
-// Runs a statement that changes these rows, in this order. Where it throws, the rollback forgets the hints.
+// Executes `run` with `hints` published in `active_hints`, where the StateHasher reads them. The statement
+// must change its rows in the order of the hints. If it throws, the rollback that follows clears the hints.
 inline void finish_with_hints(Run& run, RowHints& next, const RowHints& hints) {
   next = hints;
   run.finish();

@@ -15,7 +15,7 @@ struct WalkedTable {
   const char* next_rows;
 };
 
-// By number; `state` is one row, which is in memory.
+// Indexed by ReplicatedTable. The `state` table is not scanned, because its only row is kept in memory.
 constexpr std::array<WalkedTable, 30> kWalkedTables = {{
     {"state", 0, ""},
     {"account", 1, "SELECT * FROM account WHERE id > ? ORDER BY id LIMIT ?"},
@@ -103,7 +103,7 @@ void RowWalk::begin_table(CountedTable table) {
   if (table == kEnd) {
     return;
   }
-  // Before every row that there can be.
+  // Start from a key that is lower than that of any row.
   last_.assign(static_cast<std::size_t>(key_columns(table)), std::numeric_limits<std::int64_t>::min());
   if (table == CountedTable::result) {
     last_.front() = std::string();
@@ -123,11 +123,12 @@ bool RowWalk::step(int max_rows) {
   return at_ == kEnd;
 }
 
-// SQLite's own calls: SQLiteCpp's columns take longer than all the rest.
+// Hashes at most `max_rows` rows of the current table and returns their number. It uses SQLite's C API,
+// because SQLiteCpp's column objects would take more time than all the other work together.
 int RowWalk::count_rows(int max_rows) {
   sqlite3_stmt* const rows = prepare();
   const std::unique_ptr<sqlite3_stmt, decltype(&sqlite3_reset)> reset_at_the_end(rows, &sqlite3_reset);
-  const RowKey after = last_;  // what is bound is not copied
+  const RowKey after = last_;  // A copy, because bound values must not change while the query runs.
   int parameter = 0;
   for (const auto& value : after) {
     if (const auto* number = std::get_if<std::int64_t>(&value)) {

@@ -1,6 +1,7 @@
-// Private to chat: adds up the rows of all replicated tables in bounded steps, in order of table and key,
-// while rows go on changing. Whoever sees them change says what that does to the part that was walked
-// already. Owned by: who counts; its thread.
+// RowHashScan sums the hashes of all rows of the replicated tables. It works in bounded steps, ordered by
+// table and primary key. Rows may change between the steps: the caller must then call add() for each change
+// to a row that the scan has already passed. Private to src/chat. Used only on the thread that uses the
+// connection.
 #pragma once
 
 #include <cstddef>
@@ -19,10 +20,10 @@ struct sqlite3_stmt;
 
 namespace parley::chat {
 
-// The first columns of a row: as many as the primary key has.
+// The values of a row's primary key, which consists of the row's first columns.
 using RowKey = std::vector<std::variant<std::int64_t, std::string>>;
 
-// Nothing: the table is not one that is walked.
+// Returns the table with this SQL name, or nullopt if the scan does not cover that table.
 [[nodiscard]] std::optional<CountedTable> walked_table(std::string_view name);
 [[nodiscard]] int key_columns(CountedTable table);
 
@@ -30,14 +31,14 @@ class RowWalk {
  public:
   explicit RowWalk(SQLite::Database& db);
 
-  // At most so many rows. Whether none is left.
+  // Hashes at most `max_rows` further rows. Returns true once the scan is complete.
   [[nodiscard]] bool step(int max_rows);
 
   [[nodiscard]] bool has_passed(CountedTable table) const { return table < at_; }
   [[nodiscard]] bool is_at(CountedTable table) const { return table == at_; }
-  // Of the table that it is at.
+  // Whether the scan has passed the row with this key in its current table.
   [[nodiscard]] bool has_counted(const RowKey& key) const { return key <= last_; }
-  // What a row that came or went changes in the part that was counted.
+  // Adjusts the sum for an inserted, updated or deleted row that the scan has already passed.
   void add(std::uint64_t change) { sum_ += change; }
   [[nodiscard]] std::uint64_t sum() const { return sum_; }
 
@@ -52,8 +53,8 @@ class RowWalk {
 
   SQLite::Database& db_;
   CountedTable at_{};
-  std::unique_ptr<sqlite3_stmt, Finalize> next_rows_;  // of the table `at_`
-  RowKey last_;                                        // of the last row counted in the table `at_`
+  std::unique_ptr<sqlite3_stmt, Finalize> next_rows_;  // The query for the current table.
+  RowKey last_;                                        // The key of the last row hashed in that table.
   std::uint64_t sum_ = 0;
 };
 

@@ -1,6 +1,8 @@
-// Private to chat: new rows of a table that wait in memory, and reach SQLite together, many in a statement.
-// Nobody can tell: the table has them written before it asks SQLite what they could change, the state machine
-// before it commits. Owned by: the table; its thread.
+// InsertBuffer holds a table's new rows in memory, so that one INSERT statement can write many of them.
+//
+// The buffering is invisible to callers: the table flushes the buffer before any statement whose result could
+// depend on the buffered rows, and the state machine flushes it before each commit. Private to src/chat. Used
+// only on the thread that uses the table.
 #pragma once
 
 #include <cstddef>
@@ -17,10 +19,10 @@
 
 namespace parley::chat {
 
-// Writing them holds up the next answers: for about a millisecond.
+// Flushing this many rows takes about a millisecond, which delays the responses to the following commands.
 inline constexpr std::size_t kMostRowsBehind = 256;
 
-// `Row::columns()` is a tuple of all columns of the table, in their order.
+// `Row::columns()` must return a tuple of the values of all columns, in the table's column order.
 template <class Row>
 class RowsBehind {
  public:
@@ -38,7 +40,7 @@ class RowsBehind {
   }
   [[nodiscard]] std::span<const Row> rows() const { return rows_; }
   [[nodiscard]] bool is_full() const { return rows_.size() >= kMostRowsBehind; }
-  // What they will add to the hash of the state.
+  // The amount that the buffered rows will add to the state hash when they are flushed.
   [[nodiscard]] std::uint64_t hash() const { return hash_; }
 
   void write() {
@@ -53,7 +55,7 @@ class RowsBehind {
     }
     drop();
   }
-  // After a rollback.
+  // Discards the buffered rows without writing them. Call it after a rollback.
   void drop() {
     rows_.clear();
     hashes_.clear();
@@ -63,7 +65,8 @@ class RowsBehind {
  private:
   static constexpr std::size_t kMany = 32;
 
-  // OR FAIL: SQLite keeps no journal to take half a statement back; after an error all is rolled back anyway.
+  // With OR FAIL, SQLite needs no statement journal to undo a partly executed INSERT. That is safe because
+  // any error rolls back the whole transaction.
   [[nodiscard]] static std::string insert_of(std::string_view name, std::size_t rows) {
     std::string row = "(?";
     for (std::size_t i = 1; i < std::tuple_size_v<decltype(std::declval<Row>().columns())>; ++i) {
@@ -81,7 +84,7 @@ class RowsBehind {
   Prepared insert_one_;
   Prepared insert_many_;
   std::vector<Row> rows_;
-  std::vector<std::uint64_t> hashes_;  // of each
+  std::vector<std::uint64_t> hashes_;  // One for each element of rows_.
   std::uint64_t hash_ = 0;
 };
 

@@ -23,28 +23,29 @@
 namespace parley::chat {
 namespace {
 
-// An index of another version is discarded and rebuilt. Raise it when search_words(), the marks or the tables
-// change.
+// An index of another version is discarded and rebuilt. Raise the version when search_words(), the tags or
+// the tables change.
 constexpr const char* kIndexVersion = "4 ";
 constexpr std::size_t kRowsPerFetch = 100;
 constexpr std::size_t kBytesPerStep = 512UL * 1024;
 constexpr std::size_t kRowsPerClear = 1'000;
-constexpr std::size_t kRowsPerCheck = 5'000;  // the candidates for one page
-constexpr std::size_t kRowsOfGlance = 300;
-constexpr std::size_t kShortWordBytes = 3;  // "the", "会"
+constexpr std::size_t kRowsPerCheck = 5'000;  // Candidates that the exact query checks for one page.
+constexpr std::size_t kRowsOfGlance = 300;    // The same limit for the unscoped query.
+constexpr std::size_t kShortWordBytes = 3;    // Examples of short words are "the" and "会".
 constexpr std::int32_t kMaxHits = 50;
 constexpr std::chrono::seconds kLongestSearch{2};
-constexpr int kStepsBetweenLooks = 100;
+constexpr int kStepsBetweenLooks = 100;  // In instructions of SQLite's virtual machine.
 
 constexpr const char* kIndexTables = R"sql(
 CREATE TABLE IF NOT EXISTS progress (whose TEXT PRIMARY KEY, messages INTEGER, events INTEGER);
 CREATE TABLE IF NOT EXISTS deleted_account (account INTEGER PRIMARY KEY, below INTEGER);
 )sql";
 
+// How far the index has processed the state. This is the row of the `progress` table.
 struct Followed {
-  std::string whose;
-  Position messages;
-  Position events;
+  std::string whose;  // The index version and the cluster id.
+  Position messages;  // Messages up to this position are indexed.
+  Position events;    // Edits and deletions up to this position are applied.
 };
 
 // A deleted account whose direct messages with an id under `below` have not been checked yet.
@@ -53,8 +54,9 @@ struct AccountToClear {
   MessageId below;
 };
 
-// Conversation, sender or party as a word, so that one query finds only what concerns the asker. No word of a
-// text has a _: so a query need not name columns, which would halve its speed.
+// Returns a tag, which is an artificial word that is indexed with a message so that queries can filter by it.
+// `kind` is 'c' for the conversation, 's' for the sender, and 'p' for a participant in a direct conversation.
+// Real words never contain '_', so a query need not name the tags' column, which would halve its speed.
 std::string mark(char kind, auto id) { return std::string{'_', kind} + std::to_string(id.value()); }
 
 std::vector<std::string_view> each_of(std::string_view words) {
@@ -69,13 +71,14 @@ std::vector<std::string_view> each_of(std::string_view words) {
 
 bool is_short(std::string_view word) { return word.size() <= kShortWordBytes; }
 
-// Short words are the common ones, and a phrase of them would walk through most messages. So each two that
-// stand side by side are a word too, which is rarer: " __one_of __of_the".
+// Returns a tag for each pair of adjacent short words, such as " __one_of __of_the". Short words are common,
+// so a phrase query for them would scan most messages. Their pairs are much rarer.
 std::string pairs_in(const std::vector<std::string_view>& words) {
   std::string pairs;
-  std::size_t last = 0;  // the second word of the pair before
+  std::size_t last = 0;  // The index of the previous pair's second word.
   for (std::size_t at = 1; at < words.size(); ++at) {
     if (is_short(words[at - 1]) && is_short(words[at])) {
+      // Two pairs that are not adjacent must not look like one phrase, so a "_" is put between them.
       const bool seems_to_go_on = last != at - 1 && words[last] == words[at - 1];
       pairs.append(seems_to_go_on ? " _ __" : " __").append(words[at - 1]).append("_").append(words[at]);
       last = at;
@@ -84,6 +87,7 @@ std::string pairs_in(const std::vector<std::string_view>& words) {
   return pairs;
 }
 
+// Returns the FTS5 expression that matches `phrase`.
 std::string match_of(const SearchQuery::Phrase& phrase) {
   if (phrase.is_beginning) {
     return '"' + phrase.words + "\"* ";
@@ -97,6 +101,8 @@ std::optional<AccountRow> person_named(Store& store, std::string_view typed) {
   return store.accounts.find_alive(fold_name(typed.substr(typed.starts_with('@') ? 1 : 0)));
 }
 
+// Returns the FTS5 expression that limits a search to the conversation named by `in` or, if `in` is empty, to
+// all conversations of the caller.
 base::Result<std::string> marks_of_place(Store& store, AccountId caller, const std::string& in) {
   if (in.empty()) {
     std::string marks = mark('p', caller);
@@ -115,10 +121,12 @@ base::Result<std::string> marks_of_place(Store& store, AccountId caller, const s
   return std::unexpected(invalid_search("in:" + in + " is none of your rooms, and nobody's name."));
 }
 
+// The two FTS5 queries for one search.
 struct Match {
-  std::string exact;
-  // Without the asker's rooms, each of which slows every step. Enough where few match, or where the asker
-  // sees most. Empty: of no use.
+  std::string exact;  // Includes the filter for the conversations to search.
+  // The same query without the list of the caller's conversations, each of which slows down every step. It is
+  // tried first, and suffices if there are few matches or the caller can see most of them. Empty if it cannot
+  // be used.
   std::string glance;
 };
 
@@ -141,7 +149,8 @@ base::Result<Match> match_of(Store& store, AccountId caller, const SearchQuery& 
   return Match{match + (match.empty() ? "(" : " AND (") + *place + ")", query.in.empty() ? match : ""};
 }
 
-// The ids up to it were sent earlier, as far as the clocks did not go back.
+// Finds, by binary search, the id of the last message that was sent before `unix_ms`. The result is exact
+// only if the send times never went backwards.
 MessageId last_before(Store& store, std::int64_t unix_ms) {
   std::uint64_t low = 0;
   for (std::uint64_t high = store.row.applied.value(); low < high;) {
@@ -156,6 +165,7 @@ MessageId last_before(Store& store, std::int64_t unix_ms) {
   return MessageId(low);
 }
 
+// Returns the message just before or after `place` in its conversation, among those that the caller can see.
 Quote neighbour(Store& store, AccountId caller, const MessagePlace& place, bool is_before) {
   LaneMerge merge(store.messages, is_before, place.id);
   if (const auto seat = store.rooms.seat(place.conversation, caller)) {
@@ -173,7 +183,7 @@ bool is_readable(Store& store, const MessagePlace& place) {
   return place.lane == kLaneOfRoom || address(event, store, place);
 }
 
-// Returns nothing for a message that must not be found.
+// Returns the index entry for a message, or nullopt if search must not find the message.
 std::optional<SearchEntry> search_entry_of(Store& store, const MessageRow& row) {
   const auto details = store.details.find(row.place.id);
   if ((details && details->is_retracted) || !is_readable(store, row.place)) {
@@ -185,7 +195,7 @@ std::optional<SearchEntry> search_entry_of(Store& store, const MessageRow& row) 
     marks += ' ' + mark('p', pair.low) + ' ' + mark('p', pair.high);
   }
   std::string words = search_words(row.body);
-  if (details) {  // every message with files has some
+  if (details) {  // Every message with files has a details row.
     for (const File& file : store.files.used_by(holder(row.place.id))) {
       words += ' ' + search_words(file.label.name);
     }
@@ -196,15 +206,17 @@ std::optional<SearchEntry> search_entry_of(Store& store, const MessageRow& row) 
 
 }  // namespace
 
+// The open index database. Its methods throw on errors.
 class SearchIndex::File {
  public:
   File(const std::string& path, std::size_t shard_bytes)
       : db_(open_for_one(path)), shards_(*db_, shard_bytes) {
     db_->exec(kIndexTables);
-    truncate_wal();  // the last process may have ended between a purge and its checkpoint
+    truncate_wal();  // The previous process run may have ended between a purge and its checkpoint.
   }
 
-  // False: it is of no use for this state.
+  // Loads the index's progress. Returns false if the index must be rebuilt, because it has another version or
+  // cluster, or because the state has dropped events that the index has not processed.
   bool begin_with(const StateRow& state) {
     const std::string whose = kIndexVersion + base::to_string(state.cluster_id);
     at_ = sql_.first<Followed>("SELECT whose, messages, events FROM progress")
@@ -243,7 +255,7 @@ class SearchIndex::File {
   // covers deletions whose event is still to come, and the state formats before 4, which have no such event.
   bool drop_deleted_file_names(Store& store, const std::vector<Hit>& hits) {
     if (store.row.applied < at_.events) {
-      return false;  // a failed commit has taken the state back, and its texts may be outdated
+      return false;  // A failed commit has rolled the state back, so its texts may be outdated.
     }
     SQLite::Transaction transaction(*db_);
     bool has_changed = false;
@@ -276,7 +288,8 @@ class SearchIndex::File {
     return has_more;
   }
 
-  // Newest first, until `take` says that it has enough.
+  // Calls `take` for the matches with an id in (above, below), newest first, until `take` returns false.
+  // Throws SQLITE_INTERRUPT if the query runs for longer than kMaxSearchTime.
   void each_match(const std::string& match, MessageId above, MessageId below,
                   const std::function<bool(MessageId)>& take) {
     using Clock = std::chrono::steady_clock;
@@ -313,7 +326,7 @@ class SearchIndex::File {
         break;
       }
     }
-    // An account without living peers is deleted without an event.
+    // Deleting an account records no event if it has no undeleted peers, so check the audit log too.
     for (const AccountId account : store.audit.subjects_between(Action::deleted_account, from, at_.events)) {
       note_deleted_account(account);
     }
@@ -323,7 +336,7 @@ class SearchIndex::File {
     if (const auto* const deleted = std::get_if<EventRecord::Deleted>(&record.what)) {
       std::ranges::for_each(deleted->ids, [&](MessageId id) { erase_if_unreadable(store, id); });
     } else if (std::holds_alternative<EventRecord::Gone>(record.what)) {
-      note_deleted_account(record.author);  // the first state format has no audit log
+      note_deleted_account(record.author);  // The first state format has no audit log.
     } else if (const auto* const changed = std::get_if<EventRecord::OfMessage>(&record.what);
                changed != nullptr && changes_content(changed->change)) {
       update(store, changed->message);
@@ -337,8 +350,9 @@ class SearchIndex::File {
     return sql_.first<AccountToClear>("SELECT account, below FROM deleted_account");
   }
 
-  // No event lists the messages that disappear with an account. They are among its direct messages, which the
-  // index finds by their mark.
+  // Removes one batch of the messages that became unreadable when an account was deleted. No event lists
+  // these messages. They are among the account's direct messages, which the index finds by their participant
+  // tag.
   void clear_deleted_account(Store& store) {
     const auto next = next_account_to_clear();
     if (!next) {
@@ -357,7 +371,7 @@ class SearchIndex::File {
     }
   }
 
-  // Makes the entry of a message agree with the state, if the index has an entry. Returns whether it changed.
+  // Updates the index entry of a message from the state, if there is an entry. Returns whether it changed.
   bool update(Store& store, MessageId id) {
     const auto indexed = shards_.words_of(id);
     if (!indexed) {
@@ -388,8 +402,8 @@ class SearchIndex::File {
   Statements sql_{*db_, kAnyFormat, kAnyFormat};
   SearchShards shards_;
   Followed at_;
-  std::size_t step_bytes_ = 0;
-  MessageId purged_through_;  // by the current pass
+  std::size_t step_bytes_ = 0;  // Estimates the work done by the current call of advance().
+  MessageId purged_through_;    // The highest id that the current purge pass has covered.
 };
 
 SearchIndex::SearchIndex(std::string path, std::size_t shard_bytes)
@@ -406,6 +420,9 @@ void SearchIndex::discard() {
   }
 }
 
+// Runs `work` and converts its exceptions to errors. After a SQLite error that may be temporary, such as a
+// full disk, the index is only closed. After a timeout it stays open, and after any other SQLite error it is
+// deleted.
 template <class T>
 base::Result<T> SearchIndex::catching_errors(auto work) {
   StateError error;
@@ -422,12 +439,13 @@ base::Result<T> SearchIndex::catching_errors(auto work) {
                                                                                                : discard();
   } catch (const StateFailure& thrown) {
     error = thrown.error;
-    file_.reset();  // its list of shards may describe a transaction that was rolled back
+    file_.reset();  // Its list of shards may describe a transaction that was rolled back.
   }
   return std::unexpected(
       base::refused(base::Code::unavailable, "SEARCH_FAILED", "This node cannot search now: " + error.what));
 }
 
+// Opens the index if necessary, replaces it if it does not fit the state, and then runs `work`.
 template <class T>
 base::Result<T> SearchIndex::with_file(Reader& state, auto work) {
   return catching_errors<T>([&]() -> base::Result<T> {
@@ -479,7 +497,8 @@ base::Result<Page<Hit>> SearchIndex::find_indexed(Reader& state, AccountId calle
   below = *last == 0 ? below : std::min(below, MessageId(*last));
   const std::int32_t wanted = page.page_size <= 0 ? kMaxHits : std::min(page.page_size, kMaxHits);
   Page<Hit> hits;
-  // Moves `below` down. Whether more may match.
+  // Adds the visible matches of an FTS5 query to `hits`, and lowers `below` as it goes. Returns true if it
+  // stopped early, because the page is full or `max_rows` candidates have been checked.
   const auto look = [&](const std::string& words, std::size_t max_rows) {
     bool has_more = false;
     file_->each_match(words, above, below, [&](MessageId id) {
@@ -495,7 +514,8 @@ base::Result<Page<Hit>> SearchIndex::find_indexed(Reader& state, AccountId calle
     });
     return has_more;
   };
-  // Only the exact one ends a page: a token would tell of matches in others' messages.
+  // Only the exact query may produce a page token. A token from the unscoped query would reveal that there
+  // are matches in messages that the caller cannot see.
   if ((match->glance.empty() || look(match->glance, kRowsOfGlance)) && look(match->exact, kRowsPerCheck)) {
     hits.next_page_token = token_after(scope, below.value());
   }

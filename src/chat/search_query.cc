@@ -12,9 +12,10 @@
 namespace parley::chat {
 namespace {
 
-constexpr std::size_t kShortestBeginningBytes = 3;  // shorter ones begin a good part of all words
+constexpr std::size_t kShortestBeginningBytes = 3;  // A shorter prefix would match too many words.
 
-// Phones type quotes, and pasted text has blanks, of other kinds.
+// Replaces typographic quotes, which phones insert, and the special whitespace of pasted text with their
+// ASCII equivalents.
 std::string with_plain_signs(std::string_view typed) {
   std::string text(typed);
   const auto replace = [&text](std::initializer_list<std::string_view> signs, const char* by) {
@@ -29,7 +30,7 @@ std::string with_plain_signs(std::string_view typed) {
   return text;
 }
 
-// Up to the next blank outside of quotes, without them.
+// Removes the next term from `rest` and returns it without quotes. A term ends at the first unquoted space.
 std::string take_term(std::string_view& rest) {
   std::string term;
   for (bool is_quoted = false; !rest.empty() && (is_quoted || rest.front() != ' '); rest.remove_prefix(1)) {
@@ -82,7 +83,7 @@ base::Result<SearchQuery> parse_search(std::string_view typed, std::int32_t utc_
       }
       continue;
     }
-    term = term.size() == head.size() ? take_term(rest) : term.substr(head.size());  // "from: ann"
+    term = term.size() == head.size() ? take_term(rest) : term.substr(head.size());  // Allows "from: ann".
     if (!is_day) {
       (head == "in:" ? query.in : query.from) = term;
     } else if (const auto day = parse_day(term)) {

@@ -1,4 +1,5 @@
-// SearchQuery: what somebody typed into a search box, taken apart. Owned by: nobody, a value. Any thread.
+// SearchQuery is the parsed form of the text that a user typed into a search box. See docs/rooms.md for the
+// syntax.
 #pragma once
 
 #include <cstdint>
@@ -13,19 +14,19 @@ namespace parley::chat {
 
 struct SearchQuery {
   struct Phrase {
-    std::string words;  // search_words(): nothing that FTS5 would obey
-    bool is_beginning = false;
+    std::string words;          // The output of search_words(), which contains no FTS5 operators.
+    bool is_beginning = false;  // The last word also matches longer words, as in "plan*".
     bool operator==(const Phrase&) const = default;
   };
   std::vector<Phrase> phrases;
-  std::string from;  // a name
-  std::string in;    // "#room", "@name", or either without its sign
+  std::string from;  // The sender's account name; empty for any sender.
+  std::string in;    // "#room" or "@name", where the sign is optional; empty for all conversations.
   std::optional<std::int64_t> before_unix_ms;
   std::optional<std::int64_t> since_unix_ms;
   bool operator==(const SearchQuery&) const = default;
 };
 
-// Days begin at the asker's midnight.
+// `utc_offset_minutes` is the user's time zone. It determines when the days in before: and after: begin.
 [[nodiscard]] base::Result<SearchQuery> parse_search(std::string_view typed, std::int32_t utc_offset_minutes);
 [[nodiscard]] base::Error invalid_search(std::string why);
 

@@ -21,10 +21,10 @@ constexpr const char* kShardDefinition =
 
 struct SearchShards::Shard {
   struct Row {
-    std::uint64_t number = 0;  // names the table
+    std::uint64_t number = 0;  // The shard's table is named shard_<number>.
     MessageId first;
-    std::size_t size_bytes = 0;  // of all text that was inserted
-    bool is_dirty = false;       // the table still contains the words of deleted rows
+    std::size_t size_bytes = 0;  // Total size of all text inserted, including that of deleted rows.
+    bool is_dirty = false;       // The table still contains the words of deleted rows.
   };
 
   Shard(SQLite::Database& db, const Row& stored)
@@ -51,7 +51,7 @@ struct SearchShards::Shard {
     }
     return entries;
   }
-  // Leaves one b-tree, so that a query needs one seek for each term.
+  // Merges the table's FTS5 segments into one b-tree, so that a query needs only one seek for each term.
   void merge_segments() { Run(optimize).finish(); }
 
   Row row;
@@ -67,7 +67,7 @@ struct SearchShards::Shard {
 
 SearchShards::SearchShards(SQLite::Database& db, std::size_t shard_bytes)
     : db_(db), shard_bytes_(shard_bytes) {
-  db_.exec("PRAGMA secure_delete = ON");  // overwrites the pages of a dropped table with zeros
+  db_.exec("PRAGMA secure_delete = ON");  // Overwrites the pages of a dropped table with zeros.
   db_.exec(kShardList);
   for (const Shard::Row& row : sql_.all<Shard::Row>("SELECT * FROM shard ORDER BY number")) {
     shards_.emplace(row.first, std::make_unique<Shard>(db_, row));

@@ -1,5 +1,5 @@
-// Private to chat: the full-text tables of the search index. Each table, a shard, covers a range of message
-// ids and holds a bounded amount of text.
+// SearchShards manages the full-text tables of the search index. Each table, called a shard, covers a range
+// of message ids and holds a bounded amount of text. Private to src/chat. Used only on the search thread.
 //
 // Deleting a row from an FTS5 table leaves its words in the file: the table only records a tombstone, which
 // names the words once more. FTS5's secure-delete option needs SQLite 3.42, and its 'optimize' command may
@@ -25,7 +25,7 @@ namespace parley::chat {
 struct SearchEntry {
   MessageId id;
   std::string words;
-  std::string marks;  // further search terms: the conversation, the sender and so on
+  std::string marks;  // Artificial words that identify the conversation, the sender and so on.
 };
 
 class SearchShards {
@@ -41,14 +41,14 @@ class SearchShards {
   // The index must contain an entry with the same id.
   void replace(const SearchEntry& entry);
   void erase(MessageId id);
-  // Returns nothing if the message is not in the index.
+  // Returns nullopt if the message is not in the index.
   [[nodiscard]] std::optional<std::string> words_of(MessageId id);
-  // Calls `take` for the matches of an FTS5 query in (above, below), newest first, until `take` returns
-  // false.
+  // Calls `take` for the matches of an FTS5 query with an id in (above, below), newest first, until `take`
+  // returns false.
   void each_match(const std::string& match, MessageId above, MessageId below,
                   const std::function<bool(MessageId)>& take);
 
-  // Returns the first id of the first dirty shard that starts after `after`.
+  // Returns the first message id of the first dirty shard that starts after `after`, or nullopt if none does.
   [[nodiscard]] std::optional<MessageId> next_dirty(MessageId after) const;
   // Rewrites the shard that starts at `first`. Returns the highest id in that shard, and at least `first`.
   MessageId purge(MessageId first);
@@ -67,7 +67,7 @@ class SearchShards {
   SQLite::Database& db_;
   const std::size_t shard_bytes_;
   Statements sql_{db_, kAnyFormat, kAnyFormat};
-  std::map<MessageId, std::unique_ptr<Shard>> shards_;  // by the first id of each range
+  std::map<MessageId, std::unique_ptr<Shard>> shards_;  // Keyed by the first message id of each shard.
   std::uint64_t last_number_ = 0;
 };
 

@@ -25,7 +25,8 @@ constexpr auto kSpellings = std::to_array<std::pair<char32_t, std::u32string_vie
     {U'ø', U"o"},
     {U'ŧ', U"t"},
     {U'♯', U"#"},
-    // Arabic, Persian and Urdu keyboards produce different code points for these letters.
+    // Arabic, Persian and Urdu keyboards produce different code points for these letters. Each comment names
+    // the letter and its replacement.
     {U'\u06a9', U"\u0643"},  // keheh: kaf
     {U'\u06cc', U"\u064a"},  // Farsi yeh: yeh
     {U'\u0649', U"\u064a"},  // alef maksura: yeh
@@ -41,18 +42,21 @@ bool is_combining_mark(Char c) {
   return category >= UTF8PROC_CATEGORY_MN && category <= UTF8PROC_CATEGORY_ME;
 }
 
-// Accents, and the Hebrew and Arabic vowel signs that most writers leave out. U+0640 only stretches a word.
+// Whether search ignores `c`. This covers accents, the Hebrew and Arabic vowel signs that most writers leave
+// out, and U+0640 (tatweel), which only stretches a word.
 bool is_optional_mark(Char c) {
   return c == 0x640 || (is_within(c, {{0x300, 0x36f}, {0x591, 0x6ff}}) && is_combining_mark(c));
 }
 
-// The Cyrillic й, ў, ї, ѓ and ќ are letters of their own, unlike ё, which is commonly typed as е.
+// Whether `letter` and `accent` form a distinct letter, so that the accent must be kept. That is so for the
+// Cyrillic й, ў, ї, ѓ and ќ, but not for ё, which is commonly typed as е.
 bool forms_own_letter(Char letter, Char accent) {
   return (accent == 0x306 && (letter == U'и' || letter == U'у')) || (accent == 0x308 && letter == U'і') ||
          (accent == 0x301 && (letter == U'г' || letter == U'к'));
 }
 
-// Unicode encodes the decimal digits of each script as a run from 0 to 9. Some runs are adjacent.
+// Converts a decimal digit of any script to ASCII. Unicode encodes the digits of each script as a run from 0
+// to 9. Some runs are adjacent, which is why the distance from the first digit is taken modulo 10.
 Char ascii_digit(Char digit) {
   Char first = digit;
   while (utf8proc_category(first - 1) == UTF8PROC_CATEGORY_ND) {
@@ -124,7 +128,8 @@ bool is_word_char(Char c) {
          !is_within(c, {{0x2b9, 0x2bf}});
 }
 
-// Thai, Lao, Burmese, Khmer, Japanese and Chinese have no spaces, and Korean attaches particles to its words.
+// Whether each character of this script is indexed as a word of its own. Thai, Lao, Burmese, Khmer, Japanese
+// and Chinese have no spaces, and Korean attaches particles to its words.
 bool is_unspaced_script(Char c) {
   return is_within(c, {{0xe00, 0xeff},
                        {0x1000, 0x109f},
@@ -136,14 +141,15 @@ bool is_unspaced_script(Char c) {
                        {0x20000, 0x3ffff}});
 }
 
+// Whether `c` is a regional indicator symbol. Two of these form a flag emoji.
 bool is_flag_half(Char c) { return is_within(c, {{0x1f1e6, 0x1f1ff}}); }
 
 std::size_t count_leading(std::span<const Char> text, auto matches) {
   return static_cast<std::size_t>(std::ranges::find_if_not(text, matches) - text.begin());
 }
 
-// The length of the "++", "#" or "+" that makes one letter a name, as in C++, C# and A+.
-// `rest` follows the letter.
+// Returns the length of the "++", "#" or "+" that turns a single letter into a name, as in C++, C# and A+, or
+// 0 if there is no such suffix. `rest` is the text after the letter.
 std::size_t name_suffix_length(std::span<const Char> rest) {
   const Char first = rest.empty() ? ' ' : rest[0];
   const Char second = rest.size() < 2 ? ' ' : rest[1];

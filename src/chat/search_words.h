@@ -2,7 +2,7 @@
 //
 // A change to the result needs a new kIndexVersion in search_index.cc, and the same change in the web app's
 // search_words.ts, which highlights the matches. Both are tested against tests/chat/search_words.tsv.
-// Nothing replicated depends on this file. Any thread.
+// No replicated data depends on this file.
 #pragma once
 
 #include <string>

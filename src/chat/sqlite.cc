@@ -16,8 +16,9 @@
 namespace parley::chat {
 namespace {
 
-constexpr int kBusyTimeout_ms = 1'000;  // readers only meet a lock while the other side opens the file
-// No thread shares its connection: SQLite's locks would cost 4 % of a send.
+// A reader has to wait for a lock only while another connection is opening the file.
+constexpr int kBusyTimeout_ms = 1'000;
+// No connection is used by two threads at once, and SQLite's mutexes would add 4% to the cost of a send.
 constexpr int kOneThread = SQLITE_OPEN_NOMUTEX;
 
 class FileDescriptor {
@@ -42,8 +43,9 @@ class FileDescriptor {
                       .is_disk_full = error == ENOSPC || error == EDQUOT}};
 }
 
-// SQLite gives -wal and -shm the mode of the database. A file that is there is never opened and closed here:
-// that would drop the locks of this process's other connections to it.
+// Creates the file with mode 0600, or changes an existing file to that mode. SQLite gives the -wal and -shm
+// files the same mode. An existing file must not be opened here, because closing the descriptor would release
+// the POSIX locks that this process's other connections hold on the file.
 void make_private(const std::string& path) {
   const FileDescriptor made(::open(path.c_str(), O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0600));
   if (made.get() < 0 && (errno != EEXIST || ::chmod(path.c_str(), 0600) != 0)) {
@@ -77,7 +79,7 @@ void configure(SQLite::Database& db) {
 void choose_checkpoints(SQLite::Database& db) {
   db.exec("PRAGMA synchronous = NORMAL");
   db.exec("PRAGMA wal_autocheckpoint = 0");
-  // Closing is not the time to be surprised by one.
+  // Closing a connection must not start a checkpoint either.
   sqlite3_db_config(db.getHandle(), SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE, 1, nullptr);
 }
 
@@ -102,7 +104,7 @@ Failure describe(const SQLite::Exception& thrown) {
 }
 
 std::unique_ptr<SQLite::Database> open_for_writing(const StateOptions& options) {
-  if (options.vfs.empty()) {  // another VFS may keep its files elsewhere
+  if (options.vfs.empty()) {  // With a custom VFS, the path may not be a real file.
     make_private(options.path);
   }
   write_wal_again(options);
@@ -114,7 +116,7 @@ std::unique_ptr<SQLite::Database> open_for_writing(const StateOptions& options) 
   if (mode != "wal") {
     throw StateFailure{{.what = "SQLite cannot use a WAL here, but " + mode}};
   }
-  if (options.disk) {  // before anything is read
+  if (options.disk) {  // Must happen before the first query.
     options.disk->forget_moved(sqlite3_db_filename(db->getHandle(), nullptr));
   }
   choose_checkpoints(*db);
@@ -133,7 +135,7 @@ std::unique_ptr<SQLite::Database> open_for_reading(const StateOptions& options) 
   auto db = std::make_unique<SQLite::Database>(options.path, kOneThread | SQLite::OPEN_READONLY,
                                                kBusyTimeout_ms, checked_vfs(options));
   configure(*db);
-  db->exec("PRAGMA cache_size = -8192");  // each commit empties it
+  db->exec("PRAGMA cache_size = -8192");  // Small, because every commit invalidates the cache.
   db->exec("PRAGMA query_only = ON");
   return db;
 }
@@ -168,7 +170,7 @@ std::unique_ptr<SQLite::Database> open_new_for_copy(const StateOptions& options)
   }
   auto db = std::make_unique<SQLite::Database>(
       options.path, kOneThread | SQLite::OPEN_READWRITE | SQLite::OPEN_CREATE, kBusyTimeout_ms, options.vfs);
-  db->exec("PRAGMA cache_size = -1024");  // pages are written once, but for those that change meanwhile
+  db->exec("PRAGMA cache_size = -1024");  // Small, because most pages are written only once.
   db->exec("PRAGMA journal_mode = OFF");
   db->exec("PRAGMA synchronous = OFF");
   return db;

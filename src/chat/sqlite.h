@@ -1,7 +1,7 @@
-// Private to chat: SQLite through SQLiteCpp. Statements are prepared at first use and kept; one run of a
-// statement is a value that resets it at the end of its scope, so that no cursor stays open. Errors are
-// exceptions inside chat and become StateError at its public edge. Owned by: StateMachine or Reader; the
-// thread that owns that.
+// Thin helpers around SQLiteCpp for opening connections and running statements. Private to src/chat.
+//
+// Inside src/chat, errors are exceptions. The public classes catch them and return a StateError. A connection
+// and its statements may be used by only one thread at a time.
 #pragma once
 
 #include <SQLiteCpp/Column.h>
@@ -22,34 +22,39 @@
 
 namespace parley::chat {
 
-// Thrown where SQLite itself has no complaint, but the state is not what it must be.
+// Thrown for failures that SQLite does not report itself, such as inconsistent rows or a failed system call.
 struct StateFailure {
   StateError error;
 };
 [[noreturn]] void throw_damaged(std::string what);
 
-// `sync_failed`: what was written may be gone although the kernel shows it; the file must be opened anew.
+// A StateError that also records whether a sync failed. After a failed sync, written data may be missing from
+// the disk although reads still return it from the page cache, so the file must be reopened.
 struct Failure {
   StateError error;
   bool sync_failed = false;
 };
 [[nodiscard]] Failure describe(const SQLite::Exception& thrown);
 
-// The one connection that changes rows: WAL, synchronous=NORMAL, no automatic checkpoints; file mode 0600.
+// Opens the only connection that changes rows, in WAL mode with synchronous=NORMAL and without automatic
+// checkpoints. Creates the file if it is missing, and sets its mode to 0600.
 [[nodiscard]] std::unique_ptr<SQLite::Database> open_for_writing(const StateOptions& options);
 [[nodiscard]] std::unique_ptr<SQLite::Database> open_for_reading(const StateOptions& options);
-// While another connection writes: for a checkpoint, and nothing else.
+// Opens a second read-write connection, which may only run checkpoints while the writer stays open.
 [[nodiscard]] std::unique_ptr<SQLite::Database> open_beside_writer(const StateOptions& options);
-// A complete file that nobody else has open: no lock, and no file beside it. Throws where there is a WAL.
+// Opens, read-only, a complete file that no other connection has open. Takes no lock and creates no auxiliary
+// file. Throws if the file has a WAL.
 [[nodiscard]] std::unique_ptr<SQLite::Database> open_unchanging(const StateOptions& options);
-// A new file that is worth nothing until it is complete: no journal, nothing synced. Throws where there is
-// one.
+// Creates the destination file of a copy. An incomplete copy is useless, so the connection has no journal and
+// never syncs. Throws if the file already exists.
 [[nodiscard]] std::unique_ptr<SQLite::Database> open_new_for_copy(const StateOptions& options);
-// Not a state: a file of one connection, which has nothing beside it but its WAL.
+// Opens a database other than the state, such as the search index, with an exclusive lock. Its only auxiliary
+// file is its WAL. An empty path opens an in-memory database.
 [[nodiscard]] std::unique_ptr<SQLite::Database> open_for_one(const std::string& path);
-// No error if it cannot be removed, or is not there.
+// Deletes the file `options.path`, ignoring all errors.
 void remove_file(const StateOptions& options);
 
+// An SQL statement that is compiled on first use and then reused.
 class Prepared {
  public:
   Prepared(SQLite::Database& db, std::string sql) : db_(db), sql_(std::move(sql)) {}
@@ -66,7 +71,7 @@ class Prepared {
   std::optional<SQLite::Statement> statement_;
 };
 
-// What is bound must live until the run's end: texts are not copied.
+// Marks bytes that are to be bound as an SQL BLOB.
 struct Blob {
   std::string_view bytes;
 };
@@ -75,6 +80,8 @@ template <class Array>
   return {{reinterpret_cast<const char*>(array.data()), array.size()}};
 }
 
+// One execution of a prepared statement. The destructor resets the statement, so that no cursor stays open.
+// Bound strings and blobs are not copied, so they must outlive this object.
 class Run {
  public:
   template <class... Values>
@@ -89,9 +96,9 @@ class Run {
   void bind_next(const Values&... values) {
     (bind(++bound_, values), ...);
   }
-  // Whether there is a (further) row.
+  // Advances to the next result row. Returns false if there is none.
   [[nodiscard]] bool step() { return statement_.executeStep(); }
-  // For a statement without rows.
+  // Runs a statement that returns no rows.
   void finish() { statement_.exec(); }
   [[nodiscard]] int changes() const { return statement_.getChanges(); }
 
@@ -104,7 +111,7 @@ class Run {
     return Id(static_cast<typename Id::rep>(statement_.getColumn(column).getInt64()));
   }
   [[nodiscard]] std::string text(int column) const { return statement_.getColumn(column).getString(); }
-  // The bytes of exactly this array.
+  // Reads a blob into a fixed-size array. Throws if the sizes differ, which means that the state is damaged.
   template <class Array>
   [[nodiscard]] Array array(int column) const {
     const auto value = statement_.getColumn(column);
@@ -133,7 +140,7 @@ class Run {
   }
   void bind(int index, const std::string& text) { statement_.bindNoCopy(index, text); }
   void bind(int index, Blob blob) {
-    const char* data = blob.bytes.empty() ? "" : blob.bytes.data();  // a null pointer would be NULL
+    const char* data = blob.bytes.empty() ? "" : blob.bytes.data();  // Null would bind SQL NULL.
     statement_.bindNoCopy(index, static_cast<const void*>(data), static_cast<int>(blob.bytes.size()));
   }
 

@@ -18,7 +18,7 @@ StateCopy::~StateCopy() {
 }
 
 bool StateCopy::step(int max_pages) {
-  // Busy is no error to SQLiteCpp: nothing was copied, the next step goes on.
+  // SQLiteCpp returns SQLITE_BUSY instead of throwing. Nothing was copied then, and the next step retries.
   if (backup_->executeStep(max_pages) != SQLITE_DONE) {
     return false;
   }

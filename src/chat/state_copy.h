@@ -1,7 +1,7 @@
-// Private to chat: a copy of the state into a new file, made in steps between the commits of the connection
-// that writes. SQLite carries later changes of that connection over into the part that is copied already, so
-// that the file, once complete, holds the state as of the last commit. A rollback of the source begins the
-// copy anew by itself. Owned by: the StateMachine; the apply thread.
+// StateCopy copies the state to a new file with SQLite's online backup API. The copy proceeds in steps
+// between the commits of the writing connection. SQLite also applies those commits to the pages that are
+// already copied, so the finished file holds the state as of the last commit. If the source rolls back,
+// SQLite restarts the copy. Private to src/chat. Used only on the apply thread.
 #pragma once
 
 #include <SQLiteCpp/Backup.h>
@@ -16,21 +16,24 @@ namespace parley::chat {
 
 class StateCopy {
  public:
-  // Throws where the file exists or cannot be made.
+  // Throws if the destination file already exists or cannot be created.
   StateCopy(SQLite::Database& source, const StateOptions& to);
   StateCopy(const StateCopy&) = delete;
   StateCopy& operator=(const StateCopy&) = delete;
-  // Removes the file unless it is complete.
+  // Deletes the destination file unless the copy is complete.
   ~StateCopy();
 
-  // No transaction may be open on the source. Whether the file is complete, and closed. Throws where the file
-  // cannot be written, also for what an earlier commit of the source carried over; the source is not touched.
+  // Copies up to `max_pages` pages. Returns true once the copy is complete and its file is closed. The source
+  // must have no open transaction.
+  //
+  // Throws if a write to the destination fails, or has failed during an earlier commit of the source. Such a
+  // failure does not affect the source.
   [[nodiscard]] bool step(int max_pages);
 
  private:
   StateOptions to_;
   std::unique_ptr<SQLite::Database> file_;
-  std::optional<SQLite::Backup> backup_;  // ends before both connections
+  std::optional<SQLite::Backup> backup_;  // Must be destroyed before either connection.
   bool is_complete_ = false;
 };
 

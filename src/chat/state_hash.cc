@@ -8,7 +8,8 @@
 namespace parley::chat {
 namespace {
 
-constexpr std::size_t kMostNoted = 8;  // a count of many rows goes on while more are asked for
+// More requests can arrive while a long recount is running. Beyond this limit, the oldest one is dropped.
+constexpr std::size_t kMostNoted = 8;
 
 std::string_view bytes_of(sqlite3_value* value) {
   const void* const bytes = sqlite3_value_blob(value);
@@ -16,12 +17,12 @@ std::string_view bytes_of(sqlite3_value* value) {
           bytes == nullptr ? 0 : static_cast<std::size_t>(sqlite3_value_bytes(value))};
 }
 
-// The row that changes, as it was or as it will be.
+// Gives access to the old or the new values of the row that the preupdate hook is reporting.
 class ChangingRow {
  public:
   ChangingRow(sqlite3* db, bool is_new) : db_(db), is_new_(is_new) {}
 
-  // A null pointer: it cannot be read.
+  // Returns null if the column cannot be read.
   [[nodiscard]] sqlite3_value* column(int at) const {
     sqlite3_value* value = nullptr;
     const int code =
@@ -81,8 +82,8 @@ StateHasher::~StateHasher() { sqlite3_preupdate_hook(db_.getHandle(), nullptr, n
 void StateHasher::begin_with(const StateRow& row, const StoredHash& stored) {
   hints_ = {};
   walk_.reset();
-  noted_.clear();  // what was rolled back is applied again
-  // An older program moves the position on and leaves the hash where it was.
+  noted_.clear();  // The rolled-back entries will be applied again and repeat their requests.
+  // An older release advances the applied position without updating the stored hash or its position.
   is_known_ =
       row.applied.is_none() || (stored.hash.version == kStateHashVersion && stored.position == row.applied);
   sum_ = row.applied.is_none() ? 0 : stored.hash.value - hash_of(row);
@@ -104,7 +105,8 @@ Recount StateHasher::recount(int max_rows) {
   }
   const std::uint64_t counted = walk_->sum();
   walk_.reset();
-  // Entries change both sums alike: what lies between them now lay between them at each noted position.
+  // Applying an entry changes the running sum and the true sum by the same amount. So the difference between
+  // the two sums was the same at each requested position as it is now.
   const std::uint64_t off = counted - sum_;
   const bool was_known = std::exchange(is_known_, true);
   for (const Noted& noted : std::exchange(noted_, {})) {
@@ -153,7 +155,8 @@ void StateHasher::count(CountedTable table, bool is_new, std::optional<std::uint
     is_readable = is_readable && key;
     was_walked = key && walk_->has_counted(*key);
   }
-  if (!is_readable) {  // the statement will fail, too; if not, all is counted again
+  if (!is_readable) {
+    // The statement will most likely fail too. If it does not, a new recount restores the hash.
     is_known_ = false;
     walk_.reset();
     noted_.clear();

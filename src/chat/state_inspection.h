@@ -1,6 +1,6 @@
-// Looks at a complete state file that nobody has open (one that came from another node), before it is used.
-// Reads all of it, about 5 s for each GB, and writes nothing, not even a file beside it. Owned by:
-// nobody. Any thread but those that must not wait.
+// Functions that read a complete state file that no connection has open, such as a snapshot received from
+// another node. They write nothing and create no auxiliary files. Any thread that may block can call them:
+// inspect_state() reads the whole file, which takes about 5 seconds per GB.
 #pragma once
 
 #include <functional>
@@ -13,18 +13,19 @@
 namespace parley::chat {
 
 struct StateOrigin {
-  base::ClusterId cluster_id;  // none: of a state that was not founded
+  base::ClusterId cluster_id;  // None if the state has not applied the bootstrap entry.
   Position applied;
-  StateHash hash;  // of its rows, as they are
+  StateHash hash;  // Computed from the rows in the file.
   bool operator==(const StateOrigin&) const = default;
 };
 
-// An error: another format, another program's file, or damage: to its structure, or to any row since the
-// state machine wrote it. Or `stop` was asked for meanwhile.
+// Verifies the file and returns its cluster, position and state hash. Returns an error if the file has an
+// unsupported format, is not a Parley state, has a damaged structure, or has rows that do not match its
+// stored state hash. Also returns an error if `stop` is requested.
 [[nodiscard]] StateResult<StateOrigin> inspect_state(const StateOptions& options,
                                                      const std::stop_token& stop = {});
 
-// Each blob that it names as stored, until `visit` says false.
+// Calls `visit` for each blob that the state records as stored on a majority, until `visit` returns false.
 [[nodiscard]] StateResult<void> visit_blobs(const StateOptions& options,
                                             const std::function<bool(const base::NamedBlob&)>& visit);
 

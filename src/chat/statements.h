@@ -1,5 +1,8 @@
-// Private to chat: the statements of tables that came with a later format, each prepared at its first use. In
-// a state of an older one, such a table has no rows and takes none. Owned by: the table; its thread.
+// Statements runs SQL literals, caches their prepared statements, and converts result rows to C++ values.
+//
+// It serves tables that a later state format added. While the state has an older format, the tables do not
+// exist: queries return no rows and changes do nothing. Private to src/chat. Used only on the thread that
+// uses the connection.
 #pragma once
 
 #include <boost/pfr/core.hpp>
@@ -13,7 +16,7 @@
 
 namespace parley::chat {
 
-// A literal, so that its address names it.
+// SQL text that must be a compile-time constant, so that its address can be the key of the statement cache.
 struct Sql {
   consteval Sql(const char* literal) : text(literal) {}  // NOLINT(google-explicit-constructor)
   const char* text;
@@ -21,13 +24,14 @@ struct Sql {
 
 class Statements {
  public:
-  // `format`: the state's, as it changes.
+  // `format` refers to the state's current format, which can change later. `since` is the format that added
+  // the tables.
   Statements(SQLite::Database& db, const StateFormat& format, StateFormat since)
       : db_(db), format_(format), since_(since) {}
 
   [[nodiscard]] bool has_tables() const { return format_ >= since_; }
 
-  // `Row`: one value, or a struct with a member for each column.
+  // Returns all result rows. `Row` is a single value, or a struct with one member for each column.
   template <class Row>
   [[nodiscard]] std::vector<Row> all(Sql sql, const auto&... values) {
     std::vector<Row> rows;
@@ -38,6 +42,7 @@ class Statements {
     }
     return rows;
   }
+  // Returns the first result row, or nullopt if there is none.
   template <class Row>
   [[nodiscard]] std::optional<Row> first(Sql sql, const auto&... values) {
     if (has_tables()) {
@@ -49,7 +54,7 @@ class Statements {
     }
     return std::nullopt;
   }
-  // How many rows it changed.
+  // Runs an INSERT, UPDATE or DELETE, and returns the number of rows that it changed.
   std::size_t change(Sql sql, const auto&... values) {
     if (!has_tables()) {
       return 0;
@@ -60,7 +65,7 @@ class Statements {
   }
 
  private:
-  // The column after its last.
+  // Fills `into` from the columns that start at `column`. Returns the index of the first unread column.
   template <class T>
   static int read(const Run& run, int column, T& into) {
     if constexpr (std::is_same_v<T, std::string>) {

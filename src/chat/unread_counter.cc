@@ -30,7 +30,7 @@ std::uint32_t UnreadCounter::count(MessageTable& messages, const Seat& seat, Mes
 }
 
 UnreadCounter::Window& UnreadCounter::window_of(RoomId room, MessageId last) {
-  // After a failed commit the state can be older than the window.
+  // After a failed commit, the state can be older than the cached window. Such a window is replaced.
   if (const auto* const cached = windows_.find(room); cached != nullptr && (*cached)->last <= last) {
     return **cached;
   }

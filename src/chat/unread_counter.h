@@ -1,9 +1,9 @@
-// Private to chat: counts the unread messages of a room's member.
+// UnreadCounter counts the unread messages of a room's member. Private to src/chat.
 //
 // The count leaves out the member's own messages, and no index contains the sender, so counting from the
 // table reads up to 1,000 rows for each room. This class caches the ids and senders of a room's newest
 // messages instead. A room's messages are never deleted and never change their sender, so the cache stays
-// valid from one snapshot to the next, and all members share it. Owned by one Reader and used on its thread.
+// valid from one read snapshot to the next, and all members share it. Each Reader has its own UnreadCounter.
 #pragma once
 
 #include <cstdint>
@@ -19,8 +19,8 @@ namespace parley::chat {
 
 class UnreadCounter {
  public:
-  // Counts other members' messages after `seat.read_up_to`, among the room's newest kMaxUnreadCounted.
-  // `last` is the room's last message in the current snapshot.
+  // Counts other members' messages after `membership.read_up_to`, among the room's newest kMaxUnreadCounted
+  // messages. `last` is the room's last message in the current read snapshot.
   [[nodiscard]] std::uint32_t count(MessageTable& messages, const Seat& seat, MessageId last);
 
  private:
@@ -33,7 +33,7 @@ class UnreadCounter {
 
   [[nodiscard]] Window& window_of(RoomId room, MessageId last);
 
-  // Holds all rooms of any one account. A full window takes 16 kB.
+  // Large enough for all rooms of any one account. A full window takes 16 kB.
   BoundedCache<RoomId, std::shared_ptr<Window>> windows_{base::kMaxRoomsPerAccount};
 };
 

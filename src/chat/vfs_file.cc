@@ -6,13 +6,14 @@
 namespace parley::chat {
 namespace {
 
-constexpr std::size_t kMostAtOnce_bytes = 1 << 16;  // SQLite's own VFS writes less than twice as much
+// SQLite's default VFS only supports writes under 128 KiB.
+constexpr std::size_t kMostAtOnce_bytes = 1 << 16;
 
 }  // namespace
 
 VfsFile::VfsFile(const sqlite3_vfs& vfs, std::string path)
     : path_(std::move(path)), memory_(static_cast<std::size_t>(vfs.szOsFile)) {
-  path_.push_back('\0');  // a VFS may look for parameters behind the name
+  path_.push_back('\0');  // A VFS may look for URI parameters after the name's terminating NUL.
 }
 
 std::unique_ptr<VfsFile> VfsFile::open(sqlite3_vfs& vfs, std::string path, Missing missing) {
@@ -22,7 +23,7 @@ std::unique_ptr<VfsFile> VfsFile::open(sqlite3_vfs& vfs, std::string path, Missi
     return nullptr;
   }
   std::unique_ptr<VfsFile> opened(new VfsFile(vfs, std::move(path)));
-  // The kind of file that has no locks.
+  // Open the file as a WAL, because a VFS takes no locks on that kind of file.
   int flags =
       SQLITE_OPEN_READWRITE | SQLITE_OPEN_WAL | (missing == Missing::is_made ? SQLITE_OPEN_CREATE : 0);
   const int code = vfs.xOpen(&vfs, opened->path_.c_str(), opened->file(), flags, &flags);
@@ -36,7 +37,7 @@ VfsFile::~VfsFile() {
 }
 
 sqlite3_file* VfsFile::file() {
-  // NOLINTNEXTLINE(cppcoreguidelines-pro-type-reinterpret-cast): SQLite's way to have files of one's own
+  // NOLINTNEXTLINE(cppcoreguidelines-pro-type-reinterpret-cast): the VFS API uses caller-allocated storage
   return reinterpret_cast<sqlite3_file*>(memory_.data());
 }
 

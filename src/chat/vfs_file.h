@@ -1,5 +1,5 @@
-// VfsFile: an open file of a SQLite VFS, for what is written beside SQLite's own. Owned by: whoever opened
-// it. One thread.
+// VfsFile reads and writes a file directly through a SQLite VFS, without a database connection. It is used
+// for the page checksum file and for SQLite's WAL. Not thread-safe.
 #pragma once
 
 #include <sqlite3.h>
@@ -16,7 +16,7 @@ namespace parley::chat {
 class VfsFile {
  public:
   enum class Missing : std::uint8_t { is_none, is_made };
-  // None: it is not there, or cannot be opened.
+  // Returns null if the file cannot be opened, or if it is missing and `if_missing` is `fail`.
   [[nodiscard]] static std::unique_ptr<VfsFile> open(sqlite3_vfs& vfs, std::string path,
                                                      Missing missing = Missing::is_none);
   VfsFile(const VfsFile&) = delete;
@@ -24,12 +24,11 @@ class VfsFile {
   ~VfsFile();
 
   [[nodiscard]] std::size_t size_bytes();
-  // Shorter where the file ends; empty: it cannot be read.
+  // Returns fewer bytes if the file ends first, and an empty string after a read error.
   [[nodiscard]] std::string read(std::size_t offset_bytes, std::size_t size_bytes);
-  // SQLite's codes.
+  // write(), sync() and truncate_and_sync() return a SQLite result code.
   [[nodiscard]] int write(std::size_t offset_bytes, std::string_view bytes);
   [[nodiscard]] int sync();
-  // And on the disk.
   [[nodiscard]] int make_empty();
 
  private:
@@ -37,8 +36,10 @@ class VfsFile {
   [[nodiscard]] sqlite3_file* file();
   [[nodiscard]] const sqlite3_io_methods& calls() { return *file()->pMethods; }
 
-  std::string path_;                      // SQLite keeps a pointer to it
-  std::vector<std::max_align_t> memory_;  // what the VFS wants for it, and more: the size is in bytes
+  std::string path_;  // The VFS keeps a pointer to this string.
+  // Storage for the VFS's sqlite3_file. It is larger than needed: it has szOsFile elements, not szOsFile
+  // bytes.
+  std::vector<std::max_align_t> memory_;
 };
 
 }  // namespace parley::chat

@@ -16,14 +16,16 @@ namespace {
 
 constexpr ::off_t kPartBytes = ::off_t{512} * 1024;
 
-// SQLite syncs the WAL first, all of it at once: the log, on the same disk, would wait for that. So it goes
-// out in parts before. An error is told to one of the two: to this one, it counts as that of the sync. A
-// kernel that has no such call does without.
+// Writes the file's dirty pages to the disk in small parts, and returns an errno or zero. A checkpoint begins
+// by syncing SQLite's whole WAL at once, which would otherwise stall the Raft log on the same disk.
+//
+// The kernel may report a write error only to this function and not to SQLite's sync, so the caller must
+// treat the error as a failed sync. Other errors, such as a kernel without sync_file_range(), are ignored.
 int write_out(const std::string& path) {
   const int file = ::open(path.c_str(), O_RDONLY | O_CLOEXEC);
   struct ::stat about{};
   if (file < 0) {
-    return 0;  // SQLite will say what is wrong
+    return 0;  // SQLite will report the problem when it opens the file.
   }
   int error = ::fstat(file, &about) == 0 ? 0 : errno;
   for (::off_t at = 0; error == 0 && at < about.st_size; at += kPartBytes) {
@@ -37,7 +39,7 @@ int write_out(const std::string& path) {
   return error == EIO || error == ENOSPC || error == EDQUOT ? error : 0;
 }
 
-// Nothing: the file may be on its way out, with another in its place.
+// Returns null if the file cannot be opened, which can happen while another state file is replacing it.
 std::unique_ptr<SQLite::Database> open_or_nothing(const StateOptions& options) {
   try {
     return open_beside_writer(options);
@@ -54,7 +56,7 @@ std::unique_ptr<SQLite::Database> open_or_nothing(const StateOptions& options) {
 WalMoved move_wal(const StateOptions& options) {
   WalMoved moved;
   try {
-    // Another VFS may keep its files elsewhere.
+    // With a custom VFS, the path may not be a real file.
     if (const int error = options.vfs.empty() ? write_out(options.path + "-wal") : 0; error != 0) {
       moved.failure = Failure{
           .error = {.what = "the state's WAL cannot be written: " + std::generic_category().message(error)},

@@ -1,6 +1,6 @@
-// Private to chat: brings what a state's WAL has into its file, on a connection of its own: thousands of
-// pages and some syncs, for which nobody's answer should wait. Owned by: nobody. Any thread, one at a time
-// for a state.
+// Checkpoints the state on a separate connection. A checkpoint can write thousands of pages and sync several
+// times, so the state machine runs large checkpoints on a background thread, where they delay no response.
+// Private to src/chat. Any thread may call this, but only one checkpoint of a state may run at a time.
 #pragma once
 
 #include <optional>
@@ -10,7 +10,7 @@
 namespace parley::chat {
 
 struct WalMoved {
-  int frames = 0;  // of the WAL that are in the file, synced
+  int frames = 0;  // How many frames of SQLite's WAL are now in the database file and synced.
   std::optional<Failure> failure;
 };
 

@@ -26,7 +26,7 @@ void write_wal_again(const StateOptions& options) {
   const std::string path = options.path + "-wal";
   const auto file = vfs == nullptr ? nullptr : VfsFile::open(*vfs, path);
   if (!file) {
-    return;  // if it cannot be opened, SQLite will say so
+    return;  // Either there is no WAL, or SQLite will report why it cannot be opened.
   }
   const std::size_t size_bytes = file->size_bytes();
   for (std::size_t at = 0; at < size_bytes; at += kChunkBytes) {

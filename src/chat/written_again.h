@@ -1,4 +1,4 @@
-// Private to chat. Owned by: nobody. Whoever opens a state for writing.
+// Makes SQLite's WAL durable before the state is opened for writing. Private to src/chat.
 #pragma once
 
 #include <string>
@@ -7,9 +7,9 @@
 
 namespace parley::chat {
 
-// After a failed fdatasync the kernel keeps the pages as if they had been written, and the next fdatasync
-// succeeds without writing. So what is found in the WAL is written again, the same bytes in place, before
-// SQLite builds on it. Throws StateFailure.
+// Writes every byte of SQLite's WAL back in place, and syncs the file. A sync alone is not enough: after a
+// failed fdatasync the kernel marks the unwritten pages as clean, so the next fdatasync succeeds without
+// writing them. Throws StateException on failure.
 void write_wal_again(const StateOptions& options);
 
 }  // namespace parley::chat
