@@ -72,7 +72,8 @@ std::string encode_head(const Contents& contents) {
   return head;
 }
 
-// Both as far as their beginning tells.
+// Each of these two functions returns the total size of a part of the backup, given the bytes of it that have
+// arrived so far. The result can grow once the field that determines the size has arrived.
 std::size_t size_of_head(std::string_view head) {
   const bool has_count =
       head.size() >= kHeadBytes && base::read_le<std::uint32_t>(head, kHeadMark.size()) == kFormat;
@@ -123,7 +124,7 @@ struct Packer::State {
   Checksum checksum;
   std::unique_ptr<ZSTD_CCtx, decltype(&ZSTD_freeCCtx)> zstd{ZSTD_createCCtx(), ZSTD_freeCCtx};
   std::string buffer = std::string(kBufferBytes, '\0');
-  std::string head;  // until it is given out
+  std::string head;  // Emptied by the first call of pack().
   std::uint64_t left_bytes = 0;
   std::uint64_t left_blobs = 0;
 
@@ -168,7 +169,7 @@ std::string Packer::pack_blob(std::string_view blob) {
 }
 
 struct Unpacker::State {
-  // Each takes what is its own off the front of `bytes`.
+  // Each consume method removes the bytes that belong to its part of the backup from the front of `bytes`.
   [[nodiscard]] Done take_head(std::string_view& bytes);
   [[nodiscard]] Done take_state(std::string_view& bytes);
   [[nodiscard]] Done take_blob(std::string_view& bytes);
@@ -180,9 +181,9 @@ struct Unpacker::State {
   std::unique_ptr<ZSTD_DCtx, decltype(&ZSTD_freeDCtx)> zstd{ZSTD_createDCtx(), ZSTD_freeDCtx};
   std::string buffer = std::string(kBufferBytes, '\0');
   std::string head;
-  std::optional<Contents> contents;  // once the head is whole
+  std::optional<Contents> contents;  // Set once the header is complete.
   std::uint64_t given_bytes = 0;
-  std::optional<std::uint64_t> left_blobs;  // once the state has ended
+  std::optional<std::uint64_t> left_blobs;  // Set once the state is complete.
   std::string blob;
   std::string tail;
 };

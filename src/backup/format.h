@@ -1,14 +1,16 @@
-// The bytes of a backup, made and checked piece by piece in constant memory. Frames of Zstandard, of which
-// `zstd -d` skips all but the state; integers are little-endian. One without blobs has format 1, and no
-// count.
+// Writes and reads the backup file format as a stream, in constant memory. Errors are messages for the
+// operator. The classes are not thread-safe.
 //
-// - head: 50 2a 4d 18, u32 72, "PARLEYBACKUP", u32 format, Contents up to its hash: 16 bytes, five u64
-// - count: 52 2a 4d 18, u32 16, u64 blobs, u64 their bytes
-// - state: the SQLite file, compressed
-// - each blob: 53 2a 4d 18, u32 size (0: no node gave it), its bytes
-// - tail: 51 2a 4d 18, u32 32, BLAKE2b-256 of all bytes before the tail
+// A backup is a sequence of Zstandard frames. All except the state are skippable frames, so `zstd -d`
+// extracts just the state. Integers are little-endian. A backup with blobs has format 2. A backup without
+// blobs has format 1 and no count frame. The frames, each starting with its magic bytes in hex, are:
 //
-// Errors are for people. Owned by: whoever writes or reads one. One thread.
+// - header: 50 2a 4d 18, u32 72, "PARLEYBACKUP", u32 format, the 16-byte cluster id, and five u64:
+//   position, creation time, state size, hash version and state hash
+// - count: 52 2a 4d 18, u32 16, u64 number of blobs, u64 total size of the blobs
+// - state: the compressed SQLite file
+// - one frame per blob: 53 2a 4d 18, u32 size (0 if no node could supply the blob), the blob's bytes
+// - trailer: 51 2a 4d 18, u32 32, the BLAKE2b-256 hash of all bytes before the trailer
 #pragma once
 
 #include <cstdint>
@@ -30,23 +32,23 @@ struct Contents {
   base::Position position;
   std::uint64_t made_unix_ms = 0;
   std::uint64_t state_bytes = 0;
-  std::uint64_t hash_version = 0;  // of the rows (docs/protocol.md, rule 13)
+  std::uint64_t hash_version = 0;  // The version of the state hash in `hash` (rule 13).
   std::uint64_t hash = 0;
   std::uint64_t blobs = 0;
   std::uint64_t blob_bytes = 0;
-  std::uint64_t lacking_blobs = 0;  // among them; known once all is read
+  std::uint64_t lacking_blobs = 0;  // How many of `blobs` are missing; known only after reading all.
   bool operator==(const Contents&) const = default;
 };
 
-// "cluster …, entry …, made …, state hash …"
+// Returns a one-line summary, such as "cluster …, entry …, made …, state hash …".
 [[nodiscard]] std::string describe(const Contents& contents);
 
 class Packer {
  public:
   explicit Packer(const Contents& contents);
   ~Packer();
-  // The next bytes of the backup, perhaps none, for the next of the state, then for each blob; with the last
-  // of all, the rest.
+  // Pass the whole state to pack(), in pieces, and then each blob to pack_blob(). Each call returns the next
+  // bytes of the backup, which may be empty. The last call's result includes the trailer.
   [[nodiscard]] std::string pack(std::string_view state);
   [[nodiscard]] std::string pack_blob(std::string_view blob);
 
@@ -57,14 +59,15 @@ class Packer {
 
 class Unpacker {
  public:
-  // Gets the state in order, then each blob whole, at offsets from state_bytes on; nothing of it is to be
-  // believed before finish().
+  // Receives the state in consecutive pieces, and then each blob in one piece. The blobs' offsets continue
+  // from `state_bytes`. The data is unverified until finish() has succeeded.
   using Sink =
       std::function<Done(std::string_view bytes, std::uint64_t offset_bytes, const Contents& contents)>;
   explicit Unpacker(Sink sink);
   ~Unpacker();
-  // Not again after an error.
+  // Processes the next bytes of the backup. Must not be called again after an error.
   [[nodiscard]] Done take(std::string_view bytes);
+  // Verifies that the backup is complete and matches its checksum.
   [[nodiscard]] std::expected<Contents, std::string> finish();
 
  private:
@@ -72,6 +75,7 @@ class Unpacker {
   std::unique_ptr<State> state_;
 };
 
+// Unpacks and verifies the backup at `path`. The path "-" means standard input.
 [[nodiscard]] std::expected<Contents, std::string> unpack_file(const std::string& path, Unpacker::Sink sink);
 
 }  // namespace parley::backup

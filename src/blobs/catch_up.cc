@@ -22,7 +22,7 @@ bool CatchUp::step() {
   }
   const Report report = patrol_.report_of(required_);
   if (report.lacking > 0 && patrol_.have_links_changed() && repeats_left_ > 0) {
-    // A peer that connected during the round was not asked for the blobs before that point.
+    // A peer that connected during the round was not asked for the blobs that the round had already passed.
     --repeats_left_;
     required_ = patrol_.request_round();
     return false;

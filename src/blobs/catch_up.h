@@ -1,12 +1,13 @@
 // CatchUp decides whether this node is too far behind with blobs to report ready (docs/protocol.md, rule 22).
 // A catch-up has two phases:
 //
-// 1. This node runs a round, in which it fetches each missing blob or learns that no connected node has it.
+// 1. This node runs a scrubber round, in which it fetches each missing blob or learns that no connected node
+//    has it.
 // 2. This node asks its peers to run a round too. This node may hold the only copy of blobs that were
 //    unavailable while it was away, and an operator who sees all nodes ready may wipe it next.
 //
-// Blobs that nobody has, or for which the disk has no space, do not prolong a catch-up. The Keeper owns this
-// class and calls it on its thread.
+// Blobs that no node has, or for which the disk has no space, do not prolong a catch-up. Used only on the
+// blob thread.
 #pragma once
 
 #include <cstdint>
@@ -19,15 +20,15 @@ class CatchUp {
  public:
   explicit CatchUp(Patrol& patrol) : patrol_(patrol) {}
 
-  // Starts over, also if a catch-up is running.
+  // Starts a catch-up. If one is already running, it starts over.
   void begin();
   // Returns true once in each catch-up, when the caller must ask the peers to run a round.
   [[nodiscard]] bool step();
   void on_peers_answered();
 
   [[nodiscard]] bool is_behind() const;
-  // If this node is behind, it stays so until `round` has finished, and the result is true. A peer that has
-  // asked for `round` then need not wait for its end.
+  // If this node is behind, keeps it behind until `round` has finished, and returns true. A peer that has
+  // requested `round` then need not wait for the round to end.
   [[nodiscard]] bool stay_behind_until(RoundNumber round);
 
  private:

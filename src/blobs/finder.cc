@@ -7,7 +7,7 @@
 namespace parley::blobs {
 namespace {
 
-constexpr std::size_t kMaxSearchesAtOnce = 4;  // their answers share a link with the log
+constexpr std::size_t kMaxSearchesAtOnce = 4;  // The responses share a connection with the log's messages.
 
 base::Error not_found(bool have_all_answered) {
   if (have_all_answered) {
@@ -54,7 +54,7 @@ bool Finder::go_on(AskId ask, Search& search) {
     }
     silent_at_[search.asked] = now;
     if (!search.silent.insert(search.asked).second) {
-      search.patience *= 2;  // the link may be slow
+      search.patience *= 2;  // This node has timed out before, so the connection may just be slow.
     }
   }
   std::vector<base::NodeId> others(ports_.members().others.begin(), ports_.members().others.end());

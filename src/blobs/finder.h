@@ -1,5 +1,5 @@
-// Finder: asks one node after the other for a blob that this one lacks, and keeps what comes. Passive.
-// Owned by: the keeper; its thread.
+// Fetcher gets a blob that this node lacks by asking the other nodes in turn, and stores the blob locally.
+// Passive. Used only on the blob thread.
 #pragma once
 
 #include <cstdint>
@@ -16,19 +16,22 @@ class Finder {
  public:
   struct Found {
     base::Payload data;
-    bool is_kept = false;
+    bool is_kept = false;  // Whether the blob could also be stored on this node's disk.
   };
   using Done = std::move_only_function<void(base::Result<Found>)>;
 
   Finder(Store& store, Ports& ports) : store_(store), ports_(ports) {}
 
-  // A round fetches many blobs in a row, so it cannot wait until each one's deadline for a node whose disk
-  // hangs. Searches for a round skip a node that has left an earlier search unanswered to its end.
+  // Whether a fetch serves a read or a scrubber round. A round fetches many blobs in a row, so it cannot wait
+  // until each blob's deadline for a node whose disk hangs. Fetches for a round therefore skip unresponsive
+  // nodes, which are nodes that left such a fetch unanswered until its deadline.
   enum class Purpose : std::uint8_t { read, round };
 
-  // `patience`: with one node, before the next is asked too. `done` is not called from here.
+  // Starts a fetch. If a node does not answer within `peer_timeout`, the next node is asked as well. `done`
+  // is never called before this method returns.
   void find(const base::BlobHash& hash, Purpose purpose, Time::duration patience, Time deadline, Done done);
-  // Sends each skipped node a request that needs no data. Any answer ends the skipping.
+  // Sends each unresponsive node a request for a blob that does not exist. Any response marks the node as
+  // responsive again.
   void probe_unresponsive_nodes();
   void forget_unresponsive_nodes() { unresponsive_.clear(); }
   void on_given(base::NodeId from, AskId ask, const Given& given);
@@ -42,19 +45,20 @@ class Finder {
     Time::duration patience{};
     Time deadline;
     Done done;
-    base::NodeId asked;  // last, and has not answered
+    base::NodeId asked;  // The node whose response is awaited, if any.
     Time asked_at;
-    std::set<base::NodeId> silent;
-    std::set<base::NodeId> without;
+    std::set<base::NodeId> silent;   // Nodes that did not answer within peer_timeout.
+    std::set<base::NodeId> without;  // Nodes that answered without a good copy.
   };
 
-  // False: nobody is left to ask.
+  // Asks the next node, unless the current one still has time to answer. Returns false if no node is left to
+  // ask.
   [[nodiscard]] bool go_on(AskId ask, Search& search);
 
   Store& store_;
   Ports& ports_;
-  std::map<AskId, Search> searches_;        // oldest first
-  std::map<base::NodeId, Time> silent_at_;  // who was so lately is asked last
+  std::map<AskId, Search> searches_;        // Oldest first.
+  std::map<base::NodeId, Time> silent_at_;  // Nodes that timed out most recently are asked last.
   std::set<base::NodeId> unresponsive_;
 };
 

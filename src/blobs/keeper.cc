@@ -6,9 +6,10 @@
 namespace parley::blobs {
 namespace {
 
-constexpr std::chrono::milliseconds kTick{50};  // while anybody waits
+constexpr std::chrono::milliseconds kTick{50};  // The step interval while a put, fetch or survey is running.
 constexpr std::chrono::milliseconds kReadersPatience{500};
-constexpr std::chrono::seconds kPeerRoundsTime{10};  // a peer whose disk hangs delays readiness this long
+// A peer whose disk hangs delays this node's readiness for this long.
+constexpr std::chrono::seconds kPeerRoundsTime{10};
 constexpr std::chrono::minutes kResumableFor{1};
 constexpr std::size_t kMaxFreshChecks = 64;
 
@@ -27,7 +28,7 @@ void Keeper::get(const base::BlobHash& hash, Time deadline, GetDone done) {
     done(std::move(data));
     return;
   }
-  patrol_.notice();  // more may be missing
+  patrol_.notice();  // Other blobs may be missing too.
   finder_.find(hash, Finder::Purpose::read, kReadersPatience, deadline,
                [done = std::move(done)](const base::Result<Finder::Found>& found) mutable {
                  done(found ? base::Result<base::Payload>(found->data) : std::unexpected(found.error()));
@@ -72,7 +73,7 @@ Report Keeper::answer(base::NodeId from, AskId ask, const Check& check) {
   }
   Report report = patrol_.report_of(known->round);
   if (!report.is_finished) {
-    report.lacking = patrol_.lacking();  // includes what the previous round left
+    report.lacking = patrol_.lacking();  // Includes the blobs that the previous round could not fetch.
     report.is_catching_up = catch_up_.stay_behind_until(known->round);
   }
   return report;
@@ -118,7 +119,7 @@ void Keeper::on_message(base::NodeId from, const Message& message) {
   const AskId ask = message.ask;
   if (const auto* const keep = std::get_if<Keep>(&message.what)) {
     ports_.send(from, {ask, is_whole(keep->blob) ? store_.keep(keep->blob) : Kept::failed});
-    patrol_.notice();  // its file may be gone by now
+    patrol_.notice();  // The blob's file may have been deleted since the sender uploaded it.
   } else if (const auto* const kept = std::get_if<Kept>(&message.what)) {
     spreader_.on_kept(from, ask, *kept);
   } else if (const auto* const want = std::get_if<Want>(&message.what)) {

@@ -1,6 +1,8 @@
-// Keeper: one node's part in keeping blobs (docs/files.md). It waits for its disk, and for nothing else: no
-// thread, no clock, no socket. Owned by: node::BlobThread, or a simulation. One thread, on which it also
-// calls back.
+// BlobService is the entry point to a node's blob storage (see docs/files.md). It connects the Store, the
+// Replicator, the Fetcher and the Scrubber, and handles the blob messages from other nodes.
+//
+// It is passive and has no sockets: it reaches everything except its disk through an Environment, and blocks
+// only on the disk. Used only on the blob thread, on which it also runs all callbacks.
 #pragma once
 
 #include <deque>
@@ -19,24 +21,29 @@ class Keeper {
   Keeper(wal::FileSystem& files, const std::string& data_folder, Ports& ports)
       : ports_(ports), store_(files, data_folder) {}
 
-  // Only what the log has named (rule 20). Done: it is on the disks of a majority.
+  // Stores a blob whose hash is already in the log (rule 20). Succeeds once a majority of the voters has
+  // synced it.
   void put(const Blob& blob, Time deadline, PutDone done) { spreader_.put(blob, deadline, std::move(done)); }
-  // From here or from any other node; never bytes with another hash.
+  // Reads a blob from the local disk or, failing that, from another node. The returned bytes always match
+  // `hash`.
   void get(const base::BlobHash& hash, Time deadline, GetDone done);
-  // Asks all members until they have finished; at the deadline, how far they are.
+  // Sends `request` to all members, including this node, and repeats it until they have finished their
+  // rounds. If the deadline comes first, `done` receives their progress so far.
   void survey(const Check& check, Time deadline, SurveyDone done);
   [[nodiscard]] Patrol& patrol() { return patrol_; }
   // See CatchUp.
   void begin_catch_up();
   [[nodiscard]] bool is_behind() const { return catch_up_.is_behind(); }
-  // Looks for changes to the disk that no message announces. Returns whether there is space for more blobs.
+  // Checks whether the blob folder was emptied, which no message would announce. Returns whether the disk has
+  // space for more blobs.
   [[nodiscard]] bool inspect_disk();
 
   void on_message(base::NodeId from, const Message& message);
-  // After any other call, and at the time that it returns.
+  // Does pending work. Call it after every other method, and again at the time that it returns.
   [[nodiscard]] Time step();
 
  private:
+  // A ScrubRequest to all members, with the reports that have arrived so far.
   struct Survey {
     Check check;
     Time deadline;
@@ -44,7 +51,8 @@ class Keeper {
     Reports reports;
     Time asks_at;
   };
-  // Surveys repeat their request until it is answered, and all repeats refer to the same round.
+  // The round that was started for a fresh ScrubRequest. A survey repeats its request until the round has
+  // finished, and all repetitions must refer to the same round.
   struct FreshCheck {
     base::NodeId from;
     AskId ask;
@@ -55,7 +63,7 @@ class Keeper {
   [[nodiscard]] Report answer(base::NodeId from, AskId ask, const Check& check);
   void survey_peers_for_catch_up();
   void on_report(base::NodeId from, AskId ask, Survey& survey, const Report& report);
-  // Whether it is over.
+  // Repeats the survey's request where necessary. Returns true if the survey has ended and `done` was called.
   [[nodiscard]] bool go_on(AskId ask, Survey& survey);
 
   Ports& ports_;
@@ -65,10 +73,10 @@ class Keeper {
   Patrol patrol_{store_, finder_, ports_};
   CatchUp catch_up_{patrol_};
   std::map<AskId, Survey> surveys_;
-  AskId catch_up_survey_;                // the key in surveys_ of the catch-up's survey, if any
-  std::deque<FreshCheck> fresh_checks_;  // the latest ones, oldest first
-  // A fresh survey that reached its deadline while a node was still scanning. A retry soon afterwards takes
-  // over its id, and so its rounds. Otherwise no retry could succeed on a store that takes long to scan.
+  AskId catch_up_survey_;                // The key in surveys_ of the catch-up's survey, if any.
+  std::deque<FreshCheck> fresh_checks_;  // The most recent ones, oldest first.
+  // A fresh survey that reached its deadline while a node was still scanning. A retry soon afterwards reuses
+  // its id, and so continues the same rounds. Otherwise no retry could succeed if a store takes long to scan.
   AskId unfinished_survey_;
   Time resumable_until_;
 };

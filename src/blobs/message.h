@@ -1,5 +1,5 @@
-// What nodes say to each other about blobs: three requests, each with its answer. Any may be lost.
-// Owned by: nobody, values. Any thread.
+// The messages that nodes exchange about blobs. There are three requests, each with its response: PutRequest
+// and PutResult, FetchRequest and FetchResponse, and ScrubRequest and ScrubReport. Any message may be lost.
 #pragma once
 
 #include <cstdint>
@@ -12,8 +12,8 @@
 
 namespace parley::blobs {
 
-// Pairs an answer with its request. Counted from a random number: what an earlier process asked is not taken
-// for this one's.
+// Matches a response to its request. The ids start at a random number in each process run, so that a response
+// to a request of an earlier run matches no current request.
 using AskId = base::StrongId<struct AskIdTag>;
 
 struct Blob {
@@ -33,26 +33,27 @@ struct Want {
   bool operator==(const Want&) const = default;
 };
 struct Given {
-  base::Payload data;  // empty: the sender has no good copy
+  base::Payload data;  // Empty if the sender has no good copy.
   bool operator==(const Given&) const = default;
 };
 
-// Asks for a round (a scan of the whole store), unless one was begun for this position or a later one.
+// Asks for a scrubber round, and for its report. No new round starts if one was already started for this
+// position or a later one.
 struct Check {
   base::Position position;
-  bool reads_all = false;  // otherwise it is enough that a blob is there
-  bool is_fresh = false;   // only a round that begins after this request first arrives will do
+  bool reads_all = false;  // Read and verify every blob, instead of only checking that it exists.
+  bool is_fresh = false;   // Require a round that starts after this request first arrives.
   bool operator==(const Check&) const = default;
 };
-inline constexpr std::size_t kMaxNotFound = 256;  // hashes in one Report
+inline constexpr std::size_t kMaxNotFound = 256;  // The limit for ScrubReport::not_found.
 struct Report {
   bool is_finished = false;
-  std::uint64_t blobs = 0;
-  std::uint64_t mended = 0;
-  std::uint64_t lacking = 0;
-  // In the answer to a fresh check: the sender will not report ready until the round has finished.
+  std::uint64_t blobs = 0;    // Blobs checked so far that this node should have.
+  std::uint64_t mended = 0;   // Missing or damaged blobs that were fetched and stored.
+  std::uint64_t lacking = 0;  // Missing or damaged blobs that were not repaired.
+  // Set only in response to a fresh request. The sender will not report ready until the round has finished.
   bool is_catching_up = false;
-  // Of a finished round: lacking blobs that the sender asked the other nodes for, without success.
+  // The missing blobs that the sender asked the other nodes for, without success. Set only if is_finished.
   std::vector<base::BlobHash> not_found{};
   bool operator==(const Report&) const = default;
 };

@@ -13,15 +13,17 @@ using namespace std::chrono_literals;
 constexpr std::size_t kRemovedInAStep = 32;
 constexpr std::size_t kReadInAStep = 4;
 constexpr std::size_t kFetchedAtOnce = 2;
-constexpr unsigned kMaxNotKept = 8;  // then the disk takes none, and fetching would only fill the links
+// After this many consecutive failures to store a fetched blob, the round stops fetching, because that would
+// only waste bandwidth.
+constexpr unsigned kMaxNotKept = 8;
 constexpr auto kFetchPatience = 3s;
 constexpr auto kFetchTime = 30s;
-// Between two rounds, so that they take about a hundredth of a core.
+// These determine the pause between two rounds, so that scrubbing uses about 1% of a core.
 constexpr auto kRest = 1s;
 constexpr auto kRestPerBlob = 200us;
 constexpr auto kRestPerLacking = 10ms;
 constexpr auto kLongestRest = 5min;
-constexpr auto kScrubShelfEvery = 30min;  // all in under six days
+constexpr auto kScrubShelfEvery = 30min;  // Covers all 256 buckets in under six days.
 
 base::BlobHash take_one(std::vector<base::BlobHash>& from) {
   const base::BlobHash hash = from.back();
@@ -35,7 +37,7 @@ void Patrol::notice() {
   is_due_ = true;
   if (scrubs_at_ == Time::max()) {
     scrubs_at_ = ports_.now() + kScrubShelfEvery;
-    scrubs_next_ = ports_.next_ask().value() % base::kShelves;  // not the same after every start
+    scrubs_next_ = ports_.next_ask().value() % base::kShelves;  // A different bucket after each start.
   }
 }
 
@@ -76,7 +78,8 @@ std::uint64_t Patrol::lacking() const {
     return listed_.report.lacking;
   }
   const std::uint64_t seen = round_->report.lacking + round_->missing.size() + round_->fetching;
-  // Hashes are spread evenly: the shelves to come lack as many as those so far.
+  // Hashes are evenly distributed, so assume that the remaining buckets lack as many blobs each as those so
+  // far.
   const std::uint64_t unseen = (seen + round_->report.mended) * (base::kShelves - round_->next_shelf);
   return std::max(listed_.report.lacking, seen + (unseen + round_->next_shelf - 1) / round_->next_shelf);
 }
@@ -109,7 +112,9 @@ void Patrol::step() {
     end_round(*std::exchange(round_, std::nullopt));
   } else {
     round_->is_asking = true;
-    store_.begin_collecting();  // before the read: what was put earlier was named earlier still
+    // Start tracking writes before the read (rule 21). A blob that was written earlier was in the log even
+    // earlier, so the read will include it.
+    store_.begin_collecting();
     ports_.read_named(round_->next_shelf);
   }
 }
@@ -117,7 +122,7 @@ void Patrol::step() {
 void Patrol::begin_round() {
   begun_ = begun_.next();
   if (is_hurried_) {
-    finder_.forget_unresponsive_nodes();  // one of them may have restarted
+    finder_.forget_unresponsive_nodes();  // One of them may have restarted.
   }
   finder_.probe_unresponsive_nodes();
   round_ = Round{.number = begun_,
@@ -178,7 +183,7 @@ void Patrol::work(Round& round) {
   if (!round.missing.empty() && (round.not_kept >= kMaxNotKept || !store_.has_room())) {
     round.report.lacking += round.missing.size();
     std::ranges::copy(std::exchange(round.missing, {}), std::back_inserter(round.lacking));
-    round.is_refilling = false;  // a node with a full disk stays in service
+    round.is_refilling = false;  // A node with a full disk stays in service.
   }
   for (; round.fetching < kFetchedAtOnce && !round.missing.empty(); ++round.fetching) {
     const base::BlobHash hash = take_one(round.missing);
@@ -213,7 +218,9 @@ void Patrol::end_round(Round round) {
   finished_ = round.number;
   backlog_ = std::move(round.lacking);
   std::ranges::sort(backlog_);
-  if (report.lacking > 0 && listed_.report.lacking > 0) {  // once may be a file that was deleted meanwhile
+  // Warn only if two rounds in a row miss blobs. In a single round, the cause may be a file that was just
+  // deleted.
+  if (report.lacking > 0 && listed_.report.lacking > 0) {
     ports_.warn(std::to_string(report.lacking) +
                 " chunks of files are missing here, and cannot be fetched now");
   }

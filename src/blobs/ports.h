@@ -1,5 +1,6 @@
-// Ports: all that the keeper of blobs knows of the world beyond its disk. Owned by: whoever runs the keeper.
-// Called on the keeper's thread; none blocks or calls back.
+// Environment is the interface through which a BlobService reaches everything except its disk: the clock, the
+// cluster's members, the network and the state. Its methods are called on the blob thread. They must not
+// block or call back into the BlobService before they return.
 #pragma once
 
 #include <chrono>
@@ -17,7 +18,7 @@ using Time = std::chrono::steady_clock::time_point;
 
 using PutDone = std::move_only_function<void(base::Result<void>)>;
 using GetDone = std::move_only_function<void(base::Result<base::Payload>)>;
-using Reports = std::map<base::NodeId, std::optional<Report>>;  // nothing: silent
+using Reports = std::map<base::NodeId, std::optional<Report>>;  // nullopt if the node has not answered.
 using SurveyDone = std::move_only_function<void(base::Result<Reports>)>;
 
 struct Members {
@@ -33,11 +34,12 @@ class Ports {
   [[nodiscard]] virtual Time now() = 0;
   [[nodiscard]] virtual const Members& members() = 0;
   [[nodiscard]] virtual AskId next_ask() = 0;
-  // False: it has not left.
+  // Returns false if the message could not be sent. A message that was sent can still be lost.
   virtual bool send(base::NodeId to, Message message) = 0;
-  // A linearizable read, answered once by Patrol::on_named.
+  // Starts a linearizable read of the blobs that the state references, from `first_bucket` on. The result
+  // must be passed to Scrubber::on_referenced_blobs() exactly once.
   virtual void read_named(unsigned first_shelf) = 0;
-  // For the operator.
+  // Logs a warning for the operator.
   virtual void warn(const std::string& what) = 0;
 };
 

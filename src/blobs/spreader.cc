@@ -8,10 +8,12 @@
 namespace parley::blobs {
 namespace {
 
-// The log's messages take the same link: they never wait behind more than this.
+// The limit for unacknowledged blob data per peer. The log's messages use the same connection, and so never
+// wait behind more than this.
 constexpr std::size_t kWindowBytes = 2 * base::kChunkBytes;
 constexpr std::chrono::seconds kProbeAfter{1};
-// Who is slower than this fetches in its next round.
+// For how long, and for how many blobs, sending continues after a quorum is reached. A node that is slower
+// than this fetches the blob in its next scrubber round.
 constexpr std::chrono::seconds kOfferedOnFor{2};
 constexpr std::size_t kMaxOfferedOn = 64;
 
@@ -22,7 +24,7 @@ void Spreader::put(const Blob& blob, Time deadline, PutDone done) {
   for (const base::NodeId other : ports_.members().others) {
     offer(other);
   }
-  spread.answers[ports_.members().self] = store_.keep(blob);  // while the others write
+  spread.answers[ports_.members().self] = store_.keep(blob);  // Overlaps with the other nodes' writes.
 }
 
 void Spreader::on_kept(base::NodeId from, AskId ask, Kept kept) {
@@ -37,7 +39,8 @@ void Spreader::offer(base::NodeId to) {
   auto& unanswered = unanswered_[to];
   std::size_t sent_bytes = 0;
   for (auto& [ask, sent] : unanswered) {
-    // Lost, or on a slow link? A small question takes the same way behind it, and its answer tells.
+    // The blob may be lost, or the connection may just be slow. To find out, send a small probe on the same
+    // connection. If the probe is answered first, the blob or its response was lost.
     if (sent.probed_at <= now && ports_.send(to, {ask, Check{}})) {
       sent.probed_at = now + kProbeAfter;
     }

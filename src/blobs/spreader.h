@@ -1,5 +1,6 @@
-// Spreader: brings a new blob to all nodes, and tells when a majority of the voters has it (rule 20).
-// Passive. Owned by: the keeper; its thread.
+// Replicator sends a newly uploaded blob to all nodes, and reports success once a quorum, which is a majority
+// of the voters, has synced it (rule 20). It then keeps sending the blob to slower nodes for a short time.
+// Passive. Used only on the blob thread.
 #pragma once
 
 #include <map>
@@ -15,6 +16,8 @@ class Spreader {
 
   void put(const Blob& blob, Time deadline, PutDone done);
   void on_kept(base::NodeId from, AskId ask, Kept kept);
+  // Handles the response to a probe. If the PutRequest that was sent before the probe is still unanswered, it
+  // was lost, and the next step() sends it again.
   void on_probed(base::NodeId from, AskId ask) { unanswered_[from].erase(ask); }
   void step();
   [[nodiscard]] bool is_idle() const { return spreads_.empty(); }
@@ -23,21 +26,22 @@ class Spreader {
   struct Spread {
     Blob blob;
     Time deadline;
-    PutDone done;  // none: answered, and still offered to the slower ones
+    PutDone done;  // Null once the result is reported; slower nodes may still be sent the blob.
     std::map<base::NodeId, Kept> answers;
   };
   struct Sent {
     std::size_t size_bytes = 0;
-    Time probed_at;  // next
+    Time probed_at;  // When to send the next probe.
   };
 
+  // Sends the node as many pending blobs as its window allows, starting with those that still lack a quorum.
   void offer(base::NodeId to);
-  // Nothing: not yet.
+  // Returns the result of the upload, or nullopt if it is not decided yet.
   [[nodiscard]] std::optional<base::Result<void>> outcome(const Spread& spread);
 
   Store& store_;
   Ports& ports_;
-  std::map<AskId, Spread> spreads_;  // oldest first
+  std::map<AskId, Spread> spreads_;  // Oldest first.
   std::map<base::NodeId, std::map<AskId, Sent>> unanswered_;
 };
 

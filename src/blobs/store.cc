@@ -14,7 +14,7 @@
 namespace parley::blobs {
 namespace {
 
-constexpr const char* kIncoming = "incoming";  // on each shelf, until it is whole
+constexpr const char* kIncoming = "incoming";  // A blob's file name in its bucket until it is complete.
 constexpr const char* kMark = "of-cluster-";
 
 base::BlobHash hash_of(std::string_view data) {
@@ -26,8 +26,8 @@ base::BlobHash hash_of(std::string_view data) {
   return hash;
 }
 
-// Up to the first part the node does not yet spare its disk (node/space.h); the second is for messages to
-// come.
+// Returns how much free space blobs must leave on the disk. The first term keeps the node above the level at
+// which it starts saving space (see node/space.h). The second term is for future messages.
 std::uint64_t left_free_bytes(const wal::DiskRoom& disk) {
   return std::min<std::uint64_t>(256U << 20U, disk.size_bytes / 2) +
          std::min<std::uint64_t>(2ULL << 30U, disk.size_bytes / 20);
@@ -78,13 +78,13 @@ wal::DiskResult<void> Store::put(const Blob& blob) {
     spared_->insert(blob.hash);
   }
   const auto done = write(blob);
-  // A crash has left a file, or somebody has removed a folder.
+  // Retry once if a crash has left a temporary file (EEXIST) or a folder was deleted (ENOENT).
   return !done && (done.error().errno_value == EEXIST || done.error().errno_value == ENOENT) ? write(blob)
                                                                                              : done;
 }
 
 Kept Store::keep(const Blob& blob) {
-  if (!has_room() && get(blob.hash).empty()) {  // a retry takes no more
+  if (!has_room() && get(blob.hash).empty()) {  // Rewriting an intact blob needs no additional space.
     return Kept::no_room;
   }
   const auto done = put(blob);
@@ -97,7 +97,7 @@ Kept Store::keep(const Blob& blob) {
 }
 
 bool Store::has_room() {
-  auto room = files_.room(folder_);  // it may be a disk of its own
+  auto room = files_.room(folder_);  // The blobs folder may be on a separate disk.
   room = room ? room : files_.room(data_folder_);
   if (room && room->free_bytes < left_free_bytes(*room) + base::kChunkBytes) {
     trouble_ = "the disk of " + folder_ + " has no room for more files";
@@ -138,7 +138,7 @@ std::vector<base::BlobHash> Store::list(unsigned shelf) {
 
 void Store::collect(const base::BlobHash& hash) {
   if (spared_ && !spared_->contains(hash)) {
-    std::ignore = files_.remove(path_of(hash));  // or in the next round
+    std::ignore = files_.remove(path_of(hash));  // After an error, the next round tries again.
     damaged_.erase(hash);
   }
 }

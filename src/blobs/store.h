@@ -1,5 +1,6 @@
-// Store: one node's blobs, each the file blobs/XX/HASH of its data folder. It keeps no list of them in
-// memory, and touches no disk before it is used. Owned by: the keeper, or a restore. One thread.
+// Store keeps a node's blobs on disk. Each blob is the file blobs/XX/HASH in the data folder, where XX is its
+// bucket. The store keeps no list of blobs in memory, and its constructor does not access the disk. Not
+// thread-safe.
 #pragma once
 
 #include <bitset>
@@ -16,9 +17,10 @@ namespace parley::blobs {
 
 inline constexpr const char* kFolder = "blobs";
 
-// Of a name in that folder.
+// Whether `name`, an entry of the blobs folder, belongs to the store: a bucket or a cluster marker file.
 [[nodiscard]] bool is_in_store(const std::string& name);
 [[nodiscard]] Blob make_blob(std::string data);
+// Whether the blob's data is not empty and matches its hash.
 [[nodiscard]] bool is_whole(const Blob& blob);
 
 class Store {
@@ -26,32 +28,39 @@ class Store {
   Store(wal::FileSystem& files, const std::string& data_folder)
       : files_(files), data_folder_(data_folder), folder_(data_folder + "/" + kFolder) {}
 
-  // On stable storage when it returns. What seems to be there is written again: it may be damaged, or never
-  // synced.
+  // Returns once the blob is on stable storage. An existing copy is overwritten, because it may be damaged or
+  // may never have been synced.
   [[nodiscard]] wal::DiskResult<void> put(const Blob& blob);
-  // The same, where that leaves log and state their room.
+  // Like put(), but refuses a new blob if it would use the free space that is reserved for the log and the
+  // state.
   [[nodiscard]] Kept keep(const Blob& blob);
   [[nodiscard]] bool has_room();
-  // Empty: it is missing or damaged. A damaged one stays until a good one comes: it may be the last.
+  // Returns an empty payload if the blob is missing or damaged. A damaged blob stays on disk until a good
+  // copy replaces it, because it may be the only copy left.
   [[nodiscard]] base::Payload get(const base::BlobHash& hash);
   [[nodiscard]] bool is_damaged(const base::BlobHash& hash) const { return damaged_.contains(hash); }
-  // In order.
+  // Returns the sorted hashes of the blobs in a bucket. Also deletes a temporary file that a crash has left
+  // there.
   [[nodiscard]] std::vector<base::BlobHash> list(unsigned shelf);
 
-  // Rule 21: what is put between the first two is spared by collect().
+  // Garbage collection (rule 21). collect() deletes a blob only between begin_collecting() and
+  // end_collecting(), and only if the blob has not been put since begin_collecting().
   void begin_collecting() { spared_.emplace(); }
   void end_collecting() { spared_.reset(); }
   void collect(const base::BlobHash& hash);
 
-  // Marks the folder as this cluster's. False: it has another's blobs too, of which this state knows nothing.
+  // Creates a marker file that assigns the folder to this cluster. Returns whether unreferenced blobs may be
+  // deleted. They may not if the folder also has another cluster's marker, because this state does not
+  // reference that cluster's blobs.
   [[nodiscard]] bool claim(const base::ClusterId& cluster_id);
-  // Returns true once when the mark of claim() has disappeared: the folder was emptied, or its disk was
-  // swapped, while this process ran.
+  // Returns true once when the marker file of claim() has disappeared. That means that the folder was
+  // emptied, or its disk was swapped, while this process ran.
   [[nodiscard]] bool detect_emptied_folder();
-  // Before the same data go on under another id.
+  // Removes the cluster's marker file. Call it before the same data continues under a new cluster id (rule
+  // 15).
   [[nodiscard]] wal::DiskResult<void> unclaim(const base::ClusterId& cluster_id);
 
-  // For the operator: the last thing that went wrong since this was asked; empty: nothing.
+  // Returns and clears the most recent warning for the operator. The result is empty if there is none.
   [[nodiscard]] std::string take_trouble();
 
  private:
@@ -65,7 +74,7 @@ class Store {
   std::bitset<base::kShelves> durable_shelves_;
   std::optional<std::set<base::BlobHash>> spared_;
   std::set<base::BlobHash> damaged_;
-  std::string mark_;  // the name of the mark that claim() last saw in the folder; empty if it saw none
+  std::string mark_;  // The marker file that claim() last found or created; empty if there is none.
   std::string trouble_;
 };
 

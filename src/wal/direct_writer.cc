@@ -9,7 +9,7 @@
 #include <string>
 
 namespace parley::wal {
-// By its number: the file may have been renamed since.
+// Reopens the file through its descriptor rather than its path, because the file may have been renamed.
 std::optional<DirectWriter> DirectWriter::open(const base::Descriptor& file) {
   const std::string path = "/proc/self/fd/" + std::to_string(file.number());
   base::Descriptor descriptor(::open(path.c_str(), O_RDWR | O_DIRECT | O_DSYNC | O_CLOEXEC));
@@ -39,7 +39,8 @@ int DirectWriter::write(const base::Descriptor& file, std::uint64_t offset_bytes
   return 0;
 }
 
-// Whatever fails from here on, the file's last block is not known any more.
+// Puts the first `head_bytes` of the file's block at `at` at the start of the buffer. It also marks the
+// cached block as invalid, so that the cache is not used if this write fails.
 int DirectWriter::begin_block(const base::Descriptor& file, std::uint64_t at, std::size_t head_bytes) {
   const bool is_kept = std::exchange(kept_at_, std::nullopt) == at;
   if (head_bytes == 0) {
@@ -68,7 +69,7 @@ int DirectWriter::put(std::uint64_t at, std::size_t size_bytes) {
       if (errno == EINTR) continue;
       return errno;
     }
-    // What is carried on must begin with a block again.
+    // After a short write, continue at a block boundary, as O_DIRECT requires.
     done += static_cast<std::size_t>(written) / kBlockBytes * kBlockBytes;
     if (written == 0) return EIO;
   }

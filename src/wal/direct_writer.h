@@ -1,6 +1,8 @@
-// Private to wal: writes past the kernel's page cache that are on stable storage when they return: one call
-// and one order to the disk instead of a write and a sync. Whole blocks go out, so the beginning of the first
-// is kept from the write before, or read. Owned by: the file; one thread at a time.
+// DirectWriter writes to a file with O_DIRECT and O_DSYNC. Such a write bypasses the page cache and is on
+// stable storage when it returns, so one system call and one disk command replace a write and a sync.
+//
+// Direct writes must cover whole blocks. The existing bytes at the start of the first block are therefore
+// taken from the previous write's buffer, or read from the file. Private to src/wal. Not thread-safe.
 #pragma once
 
 #include <array>
@@ -17,13 +19,14 @@ namespace parley::wal {
 
 class DirectWriter {
  public:
-  // Nothing: this file system, or this kernel, has no such writes.
+  // Returns nullopt if the file system or the kernel does not support direct writes.
   [[nodiscard]] static std::optional<DirectWriter> open(const base::Descriptor& file);
 
-  // An errno, or 0. What follows in the last block becomes zeros. EINVAL of the first write: the file system
-  // promised more than it has, and nothing was written.
+  // Returns an errno, or 0 on success. The rest of the last block is overwritten with zeros. If the first
+  // write fails with EINVAL, the file system does not support direct writes after all, and nothing was
+  // written.
   [[nodiscard]] int write(const base::Descriptor& file, std::uint64_t offset_bytes, std::string_view bytes);
-  // Somebody else has written.
+  // Call this when the file is written in any other way, which makes the cached last block outdated.
   void forget() { kept_at_.reset(); }
 
  private:
@@ -39,9 +42,9 @@ class DirectWriter {
   [[nodiscard]] int put(std::uint64_t at, std::size_t size_bytes);
 
   base::Descriptor descriptor_;
-  std::vector<Block> blocks_{kBlocks};    // of the last write
-  std::size_t last_block_ = 0;            // of them, in bytes
-  std::optional<std::uint64_t> kept_at_;  // the place in the file of what the last block holds
+  std::vector<Block> blocks_{kBlocks};    // The aligned buffer, which still holds the last write.
+  std::size_t last_block_ = 0;            // The byte offset of that write's last block in the buffer.
+  std::optional<std::uint64_t> kept_at_;  // That block's offset in the file; nullopt if it is not valid.
 };
 
 }  // namespace parley::wal

@@ -1,3 +1,4 @@
+// Implements make_durable_folder(), which is declared in wal/file_system.h.
 #include <algorithm>
 #include <array>
 #include <cerrno>

@@ -1,3 +1,4 @@
+// Describes and classifies the errors that are declared in wal/file_system.h and wal/log.h.
 #include <fmt/format.h>
 
 #include <cerrno>

@@ -1,7 +1,8 @@
-// FileSystem: the few disk operations that the log (and SQLite's shim in tests) needs. The real one is POSIX;
-// the simulator's loses unsynced bytes, tears sectors, fails syncs and fills up. Owned by: the node's wiring.
-// Used by the disk thread and by the helper that prepares segments; implementations allow different files
-// from different threads.
+// FileSystem and File are the interfaces through which the log and the blob store access the disk. In tests,
+// SQLite uses them too. The production implementation uses POSIX calls. The simulator's implementation can
+// lose unsynced bytes, tear sectors, fail syncs and run out of space.
+//
+// Implementations must allow different threads to use different files at the same time.
 #pragma once
 
 #include <cstdint>
@@ -14,13 +15,13 @@
 namespace parley::wal {
 
 struct DiskError {
-  std::string operation;  // "write", "fdatasync", …
+  std::string operation;  // For example "write" or "fdatasync".
   std::string path;
   int errno_value = 0;
   [[nodiscard]] std::string describe() const;
-  // Something has run out, space or file descriptors or memory: what is begun anew later may succeed.
+  // Whether disk space, memory or file descriptors ran out, so that a new attempt may succeed later.
   [[nodiscard]] bool may_pass() const;
-  // Of descriptors: nothing was even tried.
+  // Whether no file descriptor was available. In that case the operation did not touch the disk.
   [[nodiscard]] bool is_out_of_descriptors() const;
 };
 
@@ -30,31 +31,32 @@ using DiskResult = std::expected<T, DiskError>;
 class File {
  public:
   virtual ~File() = default;
-  // All of `bytes` at `offset_bytes`, or an error; a short write is carried on.
+  // Writes all of `bytes` at `offset_bytes`, continuing after short writes, or returns an error.
   [[nodiscard]] virtual DiskResult<void> write_at(std::uint64_t offset_bytes, std::string_view bytes) = 0;
-  // Up to `size_bytes`; shorter only at the end of the file.
+  // Returns fewer than `size_bytes` bytes only at the end of the file.
   [[nodiscard]] virtual DiskResult<std::string> read_at(std::uint64_t offset_bytes,
                                                         std::size_t size_bytes) = 0;
   [[nodiscard]] virtual DiskResult<std::uint64_t> size_bytes() = 0;
-  // fdatasync: what was written is on stable storage when it returns without error. Never called again after
-  // an error.
+  // Like fdatasync: on success, everything written is on stable storage. Do not simply retry a failed sync,
+  // because the retry can succeed without writing the data.
   [[nodiscard]] virtual DiskResult<void> sync_data() = 0;
-  // Both in one, where the disk can do that. What follows in the same 4 KiB of the file may become zeros.
+  // Writes and syncs, in a single operation where the disk supports that. It may overwrite the bytes between
+  // the end of the write and the next 4 KiB boundary with zeros.
   [[nodiscard]] virtual DiskResult<void> write_synced(std::uint64_t offset_bytes, std::string_view bytes) {
     auto written = write_at(offset_bytes, bytes);
     return written ? sync_data() : written;
   }
-  // Nothing more will be written: what only that needs may go.
+  // Announces that no more writes will follow, so that resources needed only for writing can be released.
   virtual void has_been_written() {}
 };
 
-// Held as long as it lives; a process that dies lets go of it.
+// An exclusive lock on a folder. It is released when this object is destroyed or the process dies.
 class FolderLock {
  public:
   virtual ~FolderLock() = default;
 };
 
-// Of a whole file system, as this process may use it.
+// The size of a whole file system, and how much of it is available to this process.
 struct DiskRoom {
   std::uint64_t free_bytes = UINT64_MAX;
   std::uint64_t size_bytes = UINT64_MAX;
@@ -63,29 +65,34 @@ struct DiskRoom {
 class FileSystem {
  public:
   virtual ~FileSystem() = default;
-  // So that no two logs, of one process or of two, of one machine or of two, work on one folder. Held by
-  // another: EWOULDBLOCK. Leaves a file `lock` in it, which stays.
+  // Locks the folder, so that no second log can use it from this process, another process or another machine.
+  // Fails with EWOULDBLOCK if the folder is already locked. Creates a file named `lock` in the folder, which
+  // is never deleted.
   [[nodiscard]] virtual DiskResult<std::unique_ptr<FolderLock>> lock_folder(const std::string& path) = 0;
-  // Creates with mode 0600. An error if it is there already.
+  // Creates a file with mode 0600. Fails if the file already exists.
   [[nodiscard]] virtual DiskResult<std::unique_ptr<File>> create(const std::string& path) = 0;
-  // For reading and writing.
+  // Opens an existing file for reading and writing.
   [[nodiscard]] virtual DiskResult<std::unique_ptr<File>> open(const std::string& path) = 0;
-  // Replaces what has the name `to`. Not on stable storage before sync_folder, as create and remove.
+  // Replaces any existing file named `to`. Like create() and remove(), it is durable only after
+  // sync_folder().
   [[nodiscard]] virtual DiskResult<void> rename(const std::string& from, const std::string& to) = 0;
   [[nodiscard]] virtual DiskResult<void> remove(const std::string& path) = 0;
-  [[nodiscard]] virtual DiskResult<void> make_folder(
-      const std::string& path) = 0;  // mode 0700; there already: fine
+  // Creates a folder with mode 0700. Succeeds if the folder already exists.
+  [[nodiscard]] virtual DiskResult<void> make_folder(const std::string& path) = 0;
   [[nodiscard]] virtual DiskResult<void> sync_folder(const std::string& path) = 0;
-  // Names, sorted, without "." and "..". A folder that is not there: an empty list.
+  // Returns the sorted names in a folder, without "." and "..". Returns an empty list if the folder is
+  // missing.
   [[nodiscard]] virtual DiskResult<std::vector<std::string>> list(const std::string& path) = 0;
-  // Of what `path`, which is there, lies on. One that tells no size has no end.
+  // Returns the space of the file system that contains `path`, which must exist. A file system that reports
+  // no size counts as unlimited.
   [[nodiscard]] virtual DiskResult<DiskRoom> room(const std::string& path) = 0;
 };
 
 [[nodiscard]] std::unique_ptr<FileSystem> make_posix_file_system();
 
-// Makes the folder, if it is missing, and has its name on stable storage: also that of one which an earlier
-// start has made. The folder above may be somebody else's, which cannot be synced; then it is left at that.
+// Creates the folder if it is missing, and syncs its parent so that the folder survives a crash. It also
+// syncs if the folder exists, because an earlier process run may have crashed before the sync. If this
+// process is not allowed to sync the parent, or the file system does not support that, the sync is skipped.
 [[nodiscard]] DiskResult<void> make_durable_folder(FileSystem& files, const std::string& path);
 
 }  // namespace parley::wal

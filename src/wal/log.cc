@@ -19,12 +19,13 @@
 namespace parley::wal {
 namespace {
 
-// Who fills a segment: what is left free in it, so that on a full disk votes and seals still find a place,
-// and after many of these the compactions that free space.
+// The kind of a batch, which determines how much space the batch must leave free in its segment. When the
+// disk is full and no new segment can be created, this reserve still fits votes and seals, and after those
+// the compaction records that free space.
 enum class Filler : std::uint8_t { entries, votes, compaction };
 
-constexpr std::uint64_t kLeastReserveBytes =
-    1024;  // for one compaction of the largest cluster, and some votes
+// Enough for one compaction record of the largest cluster, and a few votes.
+constexpr std::uint64_t kLeastReserveBytes = 1024;
 constexpr std::uint64_t kMostReserveBytes = 64UL * 1024;
 
 std::uint64_t reserve_bytes(Filler filler, std::uint64_t segment_bytes) {
@@ -32,13 +33,13 @@ std::uint64_t reserve_bytes(Filler filler, std::uint64_t segment_bytes) {
   return filler == Filler::entries ? whole : filler == Filler::votes ? whole / 2 : 0;
 }
 
-// That holds a first batch of so many bytes, and its reserve.
+// Returns a segment size that fits a first batch of `batch_bytes` and the reserve.
 std::uint64_t segment_size_for(std::uint64_t batch_bytes) {
   const std::uint64_t needed = kSegmentHeaderBytes + batch_bytes;
   return needed + std::clamp(needed / 32, kLeastReserveBytes, kMostReserveBytes);
 }
 
-// What recovery would refuse to read must never be written.
+// Asserts that the entry can be decoded, because recovery would reject the log otherwise.
 void ensure_readable(const raft::Entry& entry) {
   if (entry.kind == raft::EntryKind::configuration) {
     base::ensure(raft::decode_configuration(entry.data.view()).has_value(),
@@ -77,7 +78,8 @@ struct Log::State {
     return compaction ? compaction->point : index.compaction();
   }
   [[nodiscard]] raft::Index last() const;
-  // Of the next segment that is made. An older program opens the log until it is compacted.
+  // The format version for new segments. It stays at 1 until the first compaction, so that older programs can
+  // open the log until then.
   [[nodiscard]] std::uint32_t version() const {
     return index.compaction().index.is_none() ? kFirstVersion : kFormatVersion;
   }
@@ -105,32 +107,34 @@ struct Log::State {
   const std::string folder;
   const std::unique_ptr<FolderLock> lock;
 
-  // The batch that is being made. Of the disk thread, like all down to `mutex`.
+  // The batch that is being built. All members from here down to `mutex` are used only on the disk thread.
   BatchBuilder batch;
-  std::vector<EntryPlace> entries;  // offsets from the batch's first byte
+  std::vector<EntryPlace> entries;  // Their offsets are relative to the start of the batch.
   std::optional<raft::HardState> hard_state;
   std::optional<Compaction> compaction;
   bool is_seal = false;
 
-  std::optional<std::vector<PeerStored>>
-      remembered;                 // to be stored with the next batch of entries, or the seal
-  bool is_remembering = false;    // the batch that is being made has it
-  Segment current;                // number 0: none yet
-  std::uint64_t end_bytes = 0;    // of what is used in it
-  std::uint64_t begun_bytes = 0;  // behind it, that a batch without room may have written in part
+  // Peer positions that will be stored with the next batch of entries or the next seal.
+  std::optional<std::vector<PeerStored>> remembered;
+  // Whether the batch that is being built contains those peer positions.
+  bool is_remembering = false;
+  Segment current;                // The segment being written; its number is 0 if there is none yet.
+  std::uint64_t end_bytes = 0;    // Where the batches end in the current segment.
+  std::uint64_t begun_bytes = 0;  // How many bytes after end_bytes a failed write may have changed.
   std::uint64_t next_batch_number = 1;
-  std::uint64_t compaction_segment = 0;  // holds the newest compaction record
+  std::uint64_t compaction_segment = 0;  // The segment that holds the newest compaction record.
   bool ends_with_seal = false;
-  bool deletion_is_unsynced = false;  // of the last segment that was deleted
-  std::optional<DiskError> error;     // the log must not be used again
+  bool deletion_is_unsynced = false;  // The folder was not synced after the last segment deletion.
+  std::optional<DiskError> error;     // A permanent error, after which the log must not be used.
   std::atomic<std::uint64_t> syncs = 0;
 
-  // What readers share. The disk thread alone changes it, and so reads it without the mutex.
+  // The mutex guards `index` and `segments`, which other threads read. Only the disk thread changes them, so
+  // that thread can read them without the mutex.
   mutable std::mutex mutex;
   LogIndex index;
-  std::map<std::uint64_t, Segment> segments;  // used ones, by number
+  std::map<std::uint64_t, Segment> segments;  // The segments that contain batches, by number.
 
-  SegmentMaker maker;  // the last member: its thread ends before anything else goes
+  SegmentMaker maker;  // Declared last, so that its thread stops before other members are destroyed.
 };
 
 void Log::State::begin_batch() {
@@ -147,7 +151,7 @@ void Log::State::add_hard_state(const raft::HardState& next) {
   hard_state = next;
 }
 
-// Before the entries of the batch: they follow it.
+// Must be called before the batch's entries are added, because they follow the compaction point.
 void Log::State::add_compaction(const raft::CompactionPoint& point) {
   const raft::CompactionPoint& before = index.compaction();
   base::ensure(!point.index.is_none() && !point.term.is_none(), "a compaction point is an entry's place");
@@ -172,7 +176,7 @@ std::optional<raft::Term> Log::State::term_at(raft::Index at) const {
   return compaction && compaction->resets_log ? std::nullopt : index.term_at(at);
 }
 
-// What recovery would refuse must never be written: checked here, not after.
+// Asserts the rules that recovery checks, so that an invalid entry never reaches the disk.
 void Log::State::add_entry(const raft::Entry& entry) {
   base::ensure(entry.index <= last().next() && entry.index > compacted().index,
                "an entry continues the log, or overrides what is not compacted");
@@ -195,7 +199,8 @@ DiskResult<void> Log::State::seal() {
 DiskResult<void> Log::State::store(Filler filler) {
   if (error) return std::unexpected(*error);
   if (remembered && *remembered == index.peers_stored()) remembered.reset();
-  // What is left in a full segment is for votes and compactions alone.
+  // Peer positions go only with entries and seals, so that they never use up the space that is reserved for
+  // votes and compactions.
   is_remembering = remembered && (is_seal || !entries.empty());
   if (is_remembering) batch.add(RecordType::peers_stored, encode(*remembered));
   if (is_seal) batch.add(RecordType::seal, {});
@@ -208,7 +213,7 @@ DiskResult<void> Log::State::store(Filler filler) {
 }
 
 DiskResult<void> Log::State::write_batch(Filler filler) {
-  // A segment whose first batch found no room has none yet.
+  // The current segment is still empty if the write of its first batch failed for lack of space.
   const bool is_fresh = end_bytes == kSegmentHeaderBytes;
   if (is_fresh || !has_room(filler)) {
     const std::size_t size_before = batch.size_bytes();
@@ -225,9 +230,10 @@ DiskResult<void> Log::State::write_batch(Filler filler) {
   return write_at_end(batch.finish(current.header.salt, end_bytes, next_batch_number));
 }
 
-// Where files are never overwritten in place, even a segment that is there can find no room. Nobody was told
-// of what was written then, and all of it is written again: after a failed sync the kernel takes the old
-// pages for clean.
+// Writes and syncs `bytes` after the last batch. On a copy-on-write file system this can run out of space
+// even though the segment is preallocated. The failed batch was never acknowledged, but parts of it may be on
+// the disk. The next write is therefore padded with zeros to cover the whole failed range. Another sync would
+// not be enough, because the kernel marks pages as clean after a failed sync.
 DiskResult<void> Log::State::write_at_end(std::string_view bytes) {
   std::string padded;
   if (bytes.size() < begun_bytes) {
@@ -242,12 +248,12 @@ DiskResult<void> Log::State::write_at_end(std::string_view bytes) {
   return {};
 }
 
-// A segment gets its first batch only once the one after it is in place: so a segment that is lost at the end
-// of the log is noticed like any other.
+// Moves on to the next segment. A segment gets its first batch only once its successor exists, so that
+// recovery can detect a missing segment even at the end of the log.
 DiskResult<void> Log::State::next_segment() {
   const std::uint64_t number = current.header.number + 1;
   if (auto ready = maker.ready(number + 1); !ready) return ready;
-  // What is left of a batch that found no room would be damage once later ones lie in another segment.
+  // Erase what a failed write has left. Recovery would report it as damage once a later segment has batches.
   if (begun_bytes > 0) {
     if (auto wiped = write_at_end({}); !wiped) return wiped;
   }
@@ -264,10 +270,11 @@ DiskResult<void> Log::State::take_segment(std::uint64_t number) {
   return {};
 }
 
-// The batch is on stable storage: it becomes the log's content.
+// Adds the batch, which is now on stable storage, to the index, and so makes it visible to readers.
 void Log::State::commit() {
   const std::scoped_lock guard(mutex);
-  // Not before the batch is stored: a log in the making has two segments and no more.
+  // Preallocate further segments only now: recovery expects a log without batches to have at most two
+  // segments.
   if (segments.try_emplace(current.header.number, current).second) maker.want(current.header.number + 2);
   bool follows = !hard_state || index.set_hard_state(*hard_state).has_value();
   if (compaction) {
@@ -275,7 +282,8 @@ void Log::State::commit() {
     follows = follows && index.compact(*compaction).has_value();
     compaction_segment = current.header.number;
     maker.use_version(version());
-    // One more than is needed ahead: from its header an older program sees at once that it is too old.
+    // After the first compaction, create one extra segment right away. Its header has the new version, which
+    // stops an older program from opening the log.
     if (is_first) maker.want(current.header.number + 3);
   }
   for (EntryPlace& entry : entries) {
@@ -294,9 +302,10 @@ void Log::State::commit() {
   ends_with_seal = is_seal;
 }
 
-// Oldest first, each gone for sure before the next: what is left is always the end of the log without a gap,
-// and an overridden suffix goes before what overrides it. Where something has run out, as descriptors to open
-// the folder with, a later call goes on from there.
+// Deletes segments oldest first, and makes each deletion durable before starting the next. So after a crash
+// the remaining segments have no gap, and overwritten entries never outlast the entries that replaced them.
+// After a transient error, such as having no descriptor for opening the folder, a later call continues the
+// work.
 DiskResult<bool> Log::State::delete_covered() {
   if (auto synced = sync_deletion(); !synced) return std::unexpected(synced.error());
   const std::uint64_t number = segments.begin()->first;
@@ -306,7 +315,9 @@ DiskResult<bool> Log::State::delete_covered() {
     return removed.error().may_pass() ? DiskResult<bool>(false) : std::unexpected(removed.error());
   }
   {
-    decltype(segments)::node_type gone;  // closing the file frees its blocks: nobody is to wait for that
+    // Declared before the lock, so that the file is closed after the mutex is released. Closing frees the
+    // file's blocks, and readers should not wait for that.
+    decltype(segments)::node_type gone;
     const std::scoped_lock guard(mutex);
     gone = segments.extract(number);
   }
@@ -383,8 +394,9 @@ DiskResult<void> Log::append_all(std::span<const raft::StorageBatch> batches) {
   return {};
 }
 
-// One batch on disk for all of them: it is torn or whole as one, so that among batches the rule holds that
-// each is synced before the next is written. Only the first may install a snapshot.
+// Stores all of `batches` as a single batch on disk. Recovery relies on each batch on disk being synced
+// before the next one is written, which several batches in one write would violate. Only the first of
+// `batches` may install a snapshot.
 DiskResult<void> Log::State::append(std::span<const raft::StorageBatch> batches) {
   if (error) return std::unexpected(*error);
   begin_batch();
@@ -421,8 +433,8 @@ void Log::remember(std::vector<PeerStored> peers) { state_->remembered = std::mo
 
 DiskResult<std::vector<raft::Entry>> Log::read(raft::Index first, std::size_t max_size_bytes) const {
   std::vector<Extent> extents;
-  std::vector<Segment>
-      segments;  // of each extent; the files stay readable even if they are deleted meanwhile
+  // The segment of each extent. These copies keep the files open, even if they are deleted in the meantime.
+  std::vector<Segment> segments;
   {
     const std::scoped_lock guard(state_->mutex);
     extents = state_->index.locate(first, max_size_bytes);

@@ -1,7 +1,8 @@
-// Log: a node's write-ahead log on disk (docs/log-format.md): entries, term and vote,
-// compaction points, in checksummed segment files. One write and one fdatasync per batch. Owned by: the node.
-// append, seal, compact, delete_covered and remember: the disk thread alone. read, last_before_newest and
-// sync_count: any thread (they touch only what was stored).
+// Log is a node's write-ahead log on disk. It stores Raft's entries, the term and vote, and the compaction
+// point in checksummed segment files (see docs/log-format.md). Each batch costs one write and one sync.
+//
+// read(), last_before_newest() and sync_count() are thread-safe, and see only batches that are already
+// synced. All other methods may only be called on the disk thread.
 #pragma once
 
 #include <cstddef>
@@ -20,27 +21,32 @@
 namespace parley::wal {
 
 struct Options {
-  // The first segments of a log are smaller (1 MiB, doubling), so that a new node starts at once.
+  // The size of a segment. A log's first segments are smaller, starting at 1 MiB and doubling, so that a new
+  // node starts quickly.
   std::uint64_t segment_size_bytes = 16ULL * 1024 * 1024;
-  std::size_t recovered_tail_bytes = 64 * 1024 * 1024;  // of entries handed back in memory at open
-  std::uint64_t seed = 0;  // of segment salts and of a new log's incarnation; the caller takes a new one from
-                           // the OS for every open
-  bool prepares_in_thread = true;  // false (simulator): the next segment is made inside append
-  // A segment is made only where so much of the disk stays free, of a small one a sixteenth: for the state
-  // beside it, without whose progress nothing of the log can go.
+  // How many bytes of the newest entries open() returns in memory.
+  std::size_t recovered_tail_bytes = 64 * 1024 * 1024;
+  // Determines the segment salts and the incarnation of a new log. The caller must get a new random seed from
+  // the operating system for every open().
+  std::uint64_t seed = 0;
+  // If false, as in the simulator, append() creates new segments itself instead of a background thread.
+  bool prepares_in_thread = true;
+  // A segment is only created if this much of the disk remains free afterwards, or a sixteenth of the disk if
+  // that is less. The space is left for the state, which must be able to grow before the log can be
+  // compacted.
   std::uint64_t left_free_bytes = 0;
 };
 
-// The log cannot be used as it is. Never mended by itself (rule 2).
+// Describes corruption that makes the log unusable. Parley never repairs such a log by itself (rule 2).
 struct Damage {
   std::string file;
   std::uint64_t offset_bytes = 0;
-  std::optional<raft::Index> near_index;  // the last good entry before it
+  std::optional<raft::Index> near_index;  // The last intact entry before the damage.
   std::string what;
   [[nodiscard]] std::string describe() const;
 };
 
-// A file of a format that is newer than this program.
+// Describes a segment whose format version is newer than this program supports.
 struct NewerFormat {
   std::string file;
   std::uint32_t version = 0;
@@ -54,58 +60,69 @@ struct OpenError {
   [[nodiscard]] std::string describe() const;
 };
 
-// What a member was last known to have stored (rule 14).
+// How far a member's log was last known to be stored on its disk. Used for rollback detection (rule 14).
 using PeerStored = raft::StoredPlace;
 
 struct Recovered {
   raft::Incarnation incarnation;
-  bool is_new = false;  // the folder was missing or had no log: made now, with a new incarnation
+  bool is_new = false;  // open() found no log and created one, with a new incarnation.
   raft::RecoveredLog log;
-  std::vector<PeerStored> peers_stored;  // what remember() was last given before a stored batch
+  std::vector<PeerStored> peers_stored;  // The last value of set_peer_positions() that was stored.
   bool dropped_torn_tail = false;
 };
 
 class Log {
  public:
   struct Opened;
-  // Recovers, writes the last batch again and syncs, before it returns (rule 2). `folder` is made if missing.
+  // Opens and recovers the log in `folder`, which is created if it is missing. Everything that recovery keeps
+  // is on stable storage before this returns (rule 2).
   [[nodiscard]] static std::expected<Opened, OpenError> open(FileSystem& files, std::string folder,
                                                              Options options);
   Log(Log&&) noexcept;
   Log& operator=(Log&&) noexcept;
   ~Log();
 
-  // Returns when the batch is on stable storage. After an error that may pass (DiskError::may_pass), of this
-  // or any other call, nothing was done and the log is as it was: it may be called again, or something else
-  // first. After any other the log must not be used again: end the process.
+  // Returns once the batch is on stable storage.
+  //
+  // If this or any other method fails with a transient error (DiskError::is_transient), the log is unchanged,
+  // and the caller may retry or do something else first. After any other error the log must not be used
+  // again, and the process must exit.
   [[nodiscard]] DiskResult<void> append(const raft::StorageBatch& batch);
-  // Several batches that waited while the disk was busy: one write, one fdatasync for all; but one that
-  // installs a snapshot begins another (rule 8). Whoever goes on after an error gives such a batch as the
-  // first alone, or what came before it is stored twice.
+  // Group commit: stores several batches that queued up while the disk was busy, with one write and one sync.
+  //
+  // A batch that installs a snapshot starts a new write (rule 8), so a call can fail after storing the
+  // batches before it. A caller that retries after errors must therefore pass such a batch only as the first
+  // one, or the earlier batches would be stored twice.
   [[nodiscard]] DiskResult<void> append_all(std::span<const raft::StorageBatch> batches);
-  // Writes an empty batch, so that only a node that died within moments of its last batch has a tail that may
-  // be dropped. Nothing is written if the last batch is a seal and nothing is to be remembered.
+  // Writes a seal, which is a batch without entries. Recovery never discards a batch that has a successor, so
+  // after a seal, damage to the previous batch cannot be mistaken for a torn tail. Does nothing if the last
+  // batch is already a seal and the peer positions have not changed.
   [[nodiscard]] DiskResult<void> seal();
-  // Records and syncs the point (rule 7 is the caller's); delete_covered() then frees the space. If the log
-  // does not have the point's entry, every entry goes and the log ends at the point; else the entries after
-  // it stay. Points never go backwards.
+  // Stores a new compaction point, which must not be before the current one. The caller must ensure that the
+  // state is durable up to that point (rule 7). If the log contains the point's entry, the entries after it
+  // remain. Otherwise all entries are dropped and the log ends at the point. Call delete_compacted_segment()
+  // afterwards to free the space.
   [[nodiscard]] DiskResult<void> compact(const raft::CompactionPoint& point);
-  // Deletes the oldest segment if it lies whole below the point: one, since each costs a sync of the folder,
-  // and batches wait meanwhile. False: nothing to delete, or nothing that can be deleted now.
+  // Deletes the oldest segment if compaction has made all of it obsolete. It deletes only one segment per
+  // call, because each deletion needs a sync of the folder, during which batches must wait. Returns false if
+  // there is nothing to delete, or if a transient error prevents the deletion for now.
   [[nodiscard]] DiskResult<bool> delete_covered();
-  // Is stored with the next entries, or with the next seal, and repeated as long as the log lives (rule 14).
+  // Records how far each member has stored its log (rule 14). The value is written with the next batch of
+  // entries or the next seal, and is repeated at the start of every segment so that it survives compaction.
   void remember(std::vector<PeerStored> peers);
 
-  // Stored entries from `first` on, at least one if it is there, until about `max_size_bytes`; later calls
-  // bring the rest. Empty: not in the log, or compacted. All of them were in the log at one moment.
+  // Returns consecutive stored entries, starting at `first`, of about `max_size_bytes` in total but at least
+  // one. Returns an empty vector if `first` is compacted or beyond the end of the log. The result is
+  // consistent: all its entries were in the log at the same moment.
   [[nodiscard]] DiskResult<std::vector<raft::Entry>> read(raft::Index first,
                                                           std::size_t max_size_bytes) const;
 
-  // The last entry that lies whole before the newest segments of `size_bytes` together: what may go if so
-  // much is to stay. None: nothing.
+  // Returns the highest index up to which the log can be compacted while keeping the newest segments that add
+  // up to at least `size_bytes`. Returns none if there is no such index.
   [[nodiscard]] raft::Index last_before_newest(std::uint64_t size_bytes) const;
 
-  [[nodiscard]] std::uint64_t sync_count() const;  // fdatasyncs of batches since open, for tests and metrics
+  // The number of batches that were synced since open(). For tests and metrics.
+  [[nodiscard]] std::uint64_t sync_count() const;
 
  private:
   struct State;

@@ -6,7 +6,8 @@
 namespace parley::wal {
 namespace {
 
-// A read begins at an extent's start: the smaller, the less it reads in vain; the larger, the less memory.
+// A read starts at the beginning of an extent. Smaller extents waste less reading, and larger ones use less
+// memory.
 constexpr std::uint64_t kExtentBytes = 64 * 1024;
 
 std::unexpected<std::string> wrong(const char* what) { return std::unexpected(std::string(what)); }
@@ -54,7 +55,8 @@ LogIndex::Step LogIndex::add_entry(const EntryPlace& entry) {
   last_term_ = entry.term;
   if (!extents_.empty()) {
     Extent& open = extents_.back();
-    // Not after an override within the same segment: what lies between is no longer in the log.
+    // An entry that overwrites others starts a new extent, because an extent must not contain dropped
+    // entries.
     if (open.segment == entry.segment && !overrides && open.last.next() == entry.index &&
         entry.offset_bytes - open.offset_bytes < kExtentBytes) {
       open.last = entry.index;
@@ -95,7 +97,7 @@ LogIndex::Step LogIndex::compact(const Compaction& compaction) {
       return wrong("a compaction point that the log does not have");
     }
     while (!extents_.empty() && extents_.front().last <= point.index) extents_.pop_front();
-    // The run that holds the point's successor begins with it from now on.
+    // Drop the terms of the compacted entries. The first remaining run now starts right after the point.
     const auto next = std::ranges::upper_bound(terms_, point.index.next(), {}, &raft::TermRun::first);
     if (next != terms_.begin()) {
       const auto kept = point.index < last_ ? std::prev(next) : next;
@@ -148,7 +150,7 @@ std::vector<Extent> LogIndex::locate(raft::Index first, std::size_t max_size_byt
   auto extent = std::ranges::lower_bound(extents_, first, {}, &Extent::last);
   std::uint64_t size_bytes = 0;
   for (; extent != extents_.end() && (located.empty() || size_bytes < max_size_bytes); ++extent) {
-    // Of the first extent the part before `first` does not count.
+    // The first extent does not count towards the limit, because most of it may lie before `first`.
     if (!located.empty()) size_bytes += extent->end_bytes - extent->offset_bytes;
     located.push_back(*extent);
   }

@@ -1,6 +1,6 @@
-// LogIndex: what a log holds, as far as memory must know it: term and vote, compaction point, terms, and
-// where the entries lie. Recovery and append both make it, by the same steps. Owned by: Log. Its mutex guards
-// it.
+// LogIndex is the in-memory summary of the log: the term and vote, the compaction point, the term of each
+// entry, and where the entries are on disk. Recovery and Log::append() update it through the same methods.
+// Not thread-safe: the Log's mutex guards it.
 #pragma once
 
 #include <cstdint>
@@ -16,8 +16,8 @@
 
 namespace parley::wal {
 
-// Entries `first` to `last` lie in this order, with other records between them, in [offset, end) of a
-// segment.
+// A range [offset_bytes, end_bytes) of a segment that contains the entries `first` to `last`, in order.
+// Records of other types may lie between the entries.
 struct Extent {
   raft::Index first;
   raft::Index last;
@@ -26,7 +26,7 @@ struct Extent {
   std::uint64_t end_bytes = 0;
 };
 
-// An entry and the bytes [offset, end) of its record.
+// An entry's index and term, and the range [offset_bytes, end_bytes) of its record in a segment.
 struct EntryPlace {
   raft::Index index;
   raft::Term term;
@@ -37,11 +37,11 @@ struct EntryPlace {
 
 class LogIndex {
  public:
-  // Steps, in the order of the records. The error says why a record cannot follow what came before it;
-  // nothing has changed then.
+  // The methods that return an UpdateResult must be called in the order of the records. If a record cannot
+  // follow the earlier ones, they return the reason and leave the index unchanged.
   using Step = std::expected<void, std::string>;
-  // `is_oldest`: no segment before this one is there, its start is believed. Else it must repeat what is
-  // known.
+  // If `is_oldest` is set, no earlier segment exists, and the index is initialized from `start`. Otherwise
+  // `start` must match the current contents of the index.
   Step start_segment(const SegmentStart& start, bool is_oldest);
   Step set_hard_state(const raft::HardState& hard_state);
   Step add_entry(const EntryPlace& entry);
@@ -54,17 +54,20 @@ class LogIndex {
   [[nodiscard]] const std::vector<raft::TermRun>& terms() const { return terms_; }
   [[nodiscard]] raft::Index last() const { return last_; }
   [[nodiscard]] raft::Term last_term() const { return last_term_; }
-  // Nothing for an entry that is not in the log, or lies in a part of it that recovery never saw.
+  // Returns nullopt if the entry is not in the log, or if it was in a segment that was deleted before
+  // recovery.
   [[nodiscard]] std::optional<raft::Term> term_at(raft::Index index) const;
   [[nodiscard]] SegmentStart segment_start() const;
 
-  // The first entry after the compaction point that no segment has, if one is missing.
+  // If the entries that directly follow the compaction point are in no segment, returns the first of them.
   [[nodiscard]] std::optional<raft::Index> missing() const;
-  // The oldest segment that still holds an entry of the log; nothing: none does.
+  // Returns the number of the oldest segment that holds an uncompacted entry, or nullopt if there is none.
   [[nodiscard]] std::optional<std::uint64_t> oldest_segment() const;
-  // The newest entry that lies in a segment before this one; none: there is none.
+  // Returns the last uncompacted entry that is stored before the given segment, or none if there is no such
+  // entry.
   [[nodiscard]] raft::Index last_before(std::uint64_t segment) const;
-  // Extents from the one that holds `first` on, until their bytes reach `max_size_bytes`.
+  // Returns consecutive extents, starting with the one that contains `first`, until their total size reaches
+  // `max_size_bytes`.
   [[nodiscard]] std::vector<Extent> locate(raft::Index first, std::size_t max_size_bytes) const;
 
  private:
@@ -75,8 +78,8 @@ class LogIndex {
   std::vector<PeerStored> peers_stored_;
   raft::Index last_;
   raft::Term last_term_;
-  std::vector<raft::TermRun> terms_;  // of the entries in extents_ after the compaction point
-  std::deque<Extent> extents_;        // sorted by index, and thereby by segment and offset
+  std::vector<raft::TermRun> terms_;  // The terms of the entries after the compaction point.
+  std::deque<Extent> extents_;        // Sorted by index, and therefore also by segment and offset.
 };
 
 }  // namespace parley::wal

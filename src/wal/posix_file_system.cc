@@ -1,3 +1,4 @@
+// The production implementation of FileSystem and File, on top of POSIX system calls.
 #include <fcntl.h>
 #include <sys/file.h>
 #include <sys/stat.h>
@@ -102,7 +103,8 @@ class PosixFile final : public File {
   }
 
   DiskResult<void> sync_data() override {
-    // Not repeated after EINTR either: after any error it is unknown what the kernel still holds as dirty.
+    // Do not retry, even after EINTR: after any error it is unknown which pages the kernel still considers
+    // dirty.
     if (::fdatasync(descriptor_.number()) != 0) {
       return failed("fdatasync", path_, errno);
     }
@@ -126,8 +128,9 @@ class PosixFolderLock final : public FolderLock {
   base::Descriptor file_;
 };
 
-// Of a folder on a server, flock() tells other machines nothing. This lock of a file they hear of, where the
-// server has locks at all. It is a process's, not a descriptor's: nothing else may open and close this file.
+// Takes an fcntl lock on the file `lock` in the folder. On a network file system, flock() on a folder does
+// not exclude other machines, but this lock does, if the server supports locks. An fcntl lock belongs to the
+// process, and closing any descriptor of the file releases it, so no other code may open this file.
 DiskResult<base::Descriptor> lock_for_other_machines(const std::string& folder) {
   const std::string path = folder + "/lock";
   auto descriptor = open_descriptor("lock", path, O_RDWR | O_CREAT | O_NOFOLLOW);
@@ -148,7 +151,8 @@ DiskResult<base::Descriptor> lock_for_other_machines(const std::string& folder) 
 class PosixFileSystem final : public FileSystem {
  public:
   DiskResult<std::unique_ptr<FolderLock>> lock_folder(const std::string& path) override {
-    // The folder itself, not a file in it: that could be removed, and another made and locked.
+    // Lock the folder itself. A lock file could be deleted, and another process could then create and lock a
+    // new one.
     auto descriptor = open_descriptor("lock", path, O_RDONLY | O_DIRECTORY);
     if (!descriptor) {
       return std::unexpected(descriptor.error());

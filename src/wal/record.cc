@@ -20,7 +20,7 @@ constexpr std::string_view kMagic("ParleyWL");
 static_assert(kMagic.size() == 8);
 constexpr std::size_t kSegmentCrcAt = 12;
 
-// Fields of a record's header, by their offsets.
+// The offsets of the fields in a record header.
 constexpr std::size_t kHeaderCrcAt = 0;
 constexpr std::size_t kBodyCrcAt = 4;
 constexpr std::size_t kBodySizeAt = 8;
@@ -32,10 +32,11 @@ constexpr std::size_t kEntryKindAt = 26;
 constexpr std::size_t kZeroAt = 27;
 constexpr std::size_t kOrdinalAt = 28;
 
-constexpr std::uint8_t kLastOfBatch = 1;  // the only flag of a record
-constexpr std::uint8_t kResetsLog = 1;    // the only flag of a compaction
-constexpr std::uint32_t kHasFounding =
-    1U << 31U;  // in the size of a state file's name: older programs refuse it
+constexpr std::uint8_t kLastOfBatch = 1;  // The only flag of a record.
+constexpr std::uint8_t kResetsLog = 1;    // The only flag of a compaction.
+// A flag in the field that holds the length of the state file's name. It is set if a bootstrap record
+// follows. Older programs see an impossible length and reject the record.
+constexpr std::uint32_t kHasFounding = 1U << 31U;
 constexpr std::size_t kMaxStateFileNameBytes = 255;
 constexpr std::size_t kMaxPeers = 1024;
 
@@ -48,7 +49,8 @@ void write_le(std::string& out, std::size_t at, T value) {
   std::memcpy(out.data() + at, &value, sizeof(T));
 }
 
-// What both checksums of a record begin with: its place. So the same bytes elsewhere are no record.
+// The initial value of a record's header and body checksums. It depends on the segment's salt and the
+// record's offset, so a record is valid only at the location where it was written.
 std::uint32_t place_crc(std::uint64_t salt, std::uint64_t offset_bytes) {
   char place[16];
   std::memcpy(place, &salt, sizeof(salt));
@@ -69,8 +71,8 @@ bool is_whole_header(std::string_view segment, std::uint64_t offset_bytes, std::
          base::crc32c(header.substr(kBodyCrcAt), place) == read_le<std::uint32_t>(header, kHeaderCrcAt);
 }
 
-// What a batch's checksum says of one record. It ties the records of one attempt together: of two torn
-// attempts at the same place no mixture can pass.
+// Adds one record header to the batch checksum. That checksum ties the records of a batch together. Without
+// it, parts of two torn writes at the same offset could combine into a batch that looks valid.
 std::uint32_t extend_batch_crc(std::uint32_t crc, std::string_view header) {
   crc = base::crc32c(header.substr(kBodyCrcAt, kBatchCrcAt - kBodyCrcAt), crc);
   return base::crc32c(header.substr(kTypeAt), crc);
@@ -188,7 +190,7 @@ Decoded<std::vector<PeerStored>> take_peers(base::ByteReader& reader) {
 std::string encode(const SegmentHeader& header) {
   std::string out(kMagic);
   append_le(out, header.version);
-  append_le(out, std::uint32_t{0});  // the checksum, below
+  append_le(out, std::uint32_t{0});  // Placeholder for the checksum.
   append_le(out, header.salt);
   append_le(out, header.number);
   append_le(out, header.incarnation.value());
@@ -214,7 +216,7 @@ std::expected<SegmentHeader, HeaderProblem> decode_segment_header(std::string_vi
   if (header.version > kFormatVersion) {
     return std::unexpected(HeaderProblem{.what = "a newer format", .newer_version = header.version});
   }
-  static_cast<void>(reader.take<std::uint32_t>());  // the checksum
+  static_cast<void>(reader.take<std::uint32_t>());  // Skips the checksum.
   header.salt = reader.take<std::uint64_t>();
   header.number = reader.take<std::uint64_t>();
   header.incarnation = raft::Incarnation(reader.take<std::uint64_t>());
@@ -285,7 +287,7 @@ bool has_record_from_batch(std::string_view segment, std::uint64_t offset_bytes,
                            std::uint64_t smallest_number) {
   for (std::uint64_t at = padded(offset_bytes);
        at <= segment.size() && segment.size() - at >= kRecordHeaderBytes; at += kAlignment) {
-    // The cheap look comes first: most of what is searched is zeros.
+    // Do the cheap tests before computing the checksum, because most of the searched bytes are zeros.
     if (read_le<std::uint64_t>(segment, at + kBatchNumberAt) >= smallest_number &&
         is_known_type(read_le<std::uint8_t>(segment, at + kTypeAt)) &&
         is_whole_header(segment, at, place_crc(salt, at))) {
@@ -403,7 +405,8 @@ Decoded<std::vector<PeerStored>> decode_peers_stored(std::string_view body) {
 
 namespace {
 
-// A record whose checksums, numbers and place are still to come.
+// Appends a record whose body is `head` followed by `rest`. BatchBuilder::finish() fills in its checksums,
+// flags and numbers later.
 void append_record(std::string& out, RecordType type, std::uint8_t entry_kind, std::string_view head,
                    std::string_view rest) {
   const std::size_t body_bytes = head.size() + rest.size();

@@ -1,5 +1,5 @@
-// The log's format, byte by byte (docs/log-format.md): segment headers, records, batches. Pure functions over
-// bytes: nothing here touches a disk. Owned by: src/wal. Any thread.
+// Encodes and decodes the log's on-disk format (see docs/log-format.md): segment headers, records and
+// batches. Nothing in this file does any I/O.
 #pragma once
 
 #include <cstddef>
@@ -15,8 +15,10 @@
 
 namespace parley::wal {
 
-inline constexpr std::uint32_t kFormatVersion = 2;  // of segments that are made once the log was compacted
-inline constexpr std::uint32_t kFirstVersion = 1;   // of those before; the records are the same
+// Segments have version 1 until the log is first compacted, and version 2 from then on. Their records are the
+// same. The higher version only keeps older programs from opening a compacted log.
+inline constexpr std::uint32_t kFormatVersion = 2;
+inline constexpr std::uint32_t kFirstVersion = 1;
 inline constexpr std::size_t kSegmentHeaderBytes = 64;
 inline constexpr std::size_t kRecordHeaderBytes = 32;
 inline constexpr std::size_t kAlignment = 8;
@@ -26,17 +28,17 @@ struct SegmentHeader {
   std::uint64_t salt = 0;
   std::uint64_t number = 0;
   raft::Incarnation incarnation;
-  std::uint64_t size_bytes = 0;  // of the whole file
+  std::uint64_t size_bytes = 0;  // The size of the whole file.
   bool operator==(const SegmentHeader&) const = default;
 };
 
 struct HeaderProblem {
   std::string what;
-  std::optional<std::uint32_t> newer_version;  // set: the header is whole, of a format newer than ours
+  std::optional<std::uint32_t> newer_version;  // Set if the header is intact but has a newer format version.
 };
 
 [[nodiscard]] std::string encode(const SegmentHeader& header);
-// `bytes`: the first kSegmentHeaderBytes of a file, or fewer if it has no more.
+// `bytes` are the first kSegmentHeaderBytes of a file, or the whole file if it is shorter.
 [[nodiscard]] std::expected<SegmentHeader, HeaderProblem> decode_segment_header(std::string_view bytes);
 
 enum class RecordType : std::uint8_t {
@@ -48,46 +50,47 @@ enum class RecordType : std::uint8_t {
   seal = 6,
 };
 
-// A record that lies in a segment, its checksums verified; `body` points into the segment's bytes.
+// A record whose checksums have been verified. `body` points into the buffer that the record was read from.
 struct RecordView {
   RecordType type = RecordType::seal;
   bool is_last_of_batch = false;
-  std::uint8_t entry_kind = 0;  // of entries
-  std::uint32_t ordinal = 0;    // within the batch, from 0
+  std::uint8_t entry_kind = 0;  // A raft::EntryKind; only set for entries.
+  std::uint32_t ordinal = 0;    // The record's index within its batch, from 0.
   std::uint32_t batch_crc = 0;
   std::uint64_t batch_number = 0;
-  std::uint64_t offset_bytes = 0;  // within the bytes that were read
-  std::uint64_t end_bytes = 0;     // where the next record begins
+  std::uint64_t offset_bytes = 0;  // Relative to the buffer that the record was read from.
+  std::uint64_t end_bytes = 0;     // Where the next record begins.
   std::string_view body;
 };
 
 struct BatchView {
   std::uint64_t number = 0;
   std::uint64_t end_bytes = 0;
-  std::vector<RecordView> records;  // at least one
+  std::vector<RecordView> records;  // Never empty.
 };
 
-// The record at `offset_bytes` of `bytes`, which begin at `bytes_begin_at` of their segment; nothing if what
-// lies there is not a whole one.
+// Parses the record at `offset_bytes` in `bytes`. Returns nullopt if no intact record is there.
+// `buffer_offset_bytes` is the offset of `bytes` within the segment, which the checksums depend on.
 [[nodiscard]] std::optional<RecordView> read_record(std::string_view bytes, std::uint64_t offset_bytes,
                                                     std::uint64_t salt, std::uint64_t bytes_begin_at = 0);
 
-// The batch at `offset_bytes`; nothing if any of its records is bad or missing, or if its number is not
-// `expected_number` (nothing given: any).
+// Parses the batch at `offset_bytes`. Returns nullopt if any of its records is damaged or missing, or if
+// `expected_number` is given and the batch has another number.
 [[nodiscard]] std::optional<BatchView> read_batch(std::string_view segment, std::uint64_t offset_bytes,
                                                   std::uint64_t salt,
                                                   std::optional<std::uint64_t> expected_number);
 
-// Whether a record (at least its header) of a batch with `smallest_number` or a higher one lies at or behind
-// `offset_bytes`: what stands before it was synced and is damaged, not torn.
+// Whether there is an intact record header with a batch number of at least `smallest_number` at or after
+// `offset_bytes`. Recovery uses this to tell damage from a torn tail: a batch with a successor had been
+// synced, so it cannot be torn.
 [[nodiscard]] bool has_record_from_batch(std::string_view segment, std::uint64_t offset_bytes,
                                          std::uint64_t salt, std::uint64_t smallest_number);
 
 [[nodiscard]] bool is_all_zero(std::string_view bytes);
 
-// What the first batch of a segment begins with: all that must survive the segments before it.
+// The first record of every segment. It repeats everything that must survive when older segments are deleted.
 struct SegmentStart {
-  raft::Index last;  // of the log before this segment
+  raft::Index last;  // The last entry of the log before this segment.
   raft::Term last_term;
   raft::HardState hard_state;
   raft::CompactionPoint compaction;
@@ -96,13 +99,15 @@ struct SegmentStart {
 };
 
 struct Compaction {
-  bool resets_log = false;  // no entry before this record stays (snapshot install); else those after it do
+  // If true, as after a snapshot install, all earlier entries are dropped. Otherwise the entries after
+  // `point` remain.
+  bool resets_log = false;
   raft::CompactionPoint point;
   bool operator==(const Compaction&) const = default;
 };
 
-// Bodies, decoded. The error says what is wrong; as the checksum was right, it is damage and never a torn
-// tail.
+// The result of decoding a record's body. The body has already passed its checksum, so an error always means
+// damage and never a torn tail.
 template <class T>
 using Decoded = std::expected<T, std::string>;
 [[nodiscard]] Decoded<SegmentStart> decode_segment_start(std::string_view body);
@@ -116,20 +121,19 @@ using Decoded = std::expected<T, std::string>;
 [[nodiscard]] std::string encode(const raft::HardState& hard_state);
 [[nodiscard]] std::string encode(const std::vector<PeerStored>& peers);
 
-// Gathers the records of one batch; finish() then gives them their place: flags, numbers, checksums.
+// Collects the records of one batch. finish() then fills in their flags, numbers and checksums.
 class BatchBuilder {
  public:
   void clear();
-  // Puts a segment start in front of what was added.
+  // Inserts a segment start record before the records that were already added.
   void begin_segment(const SegmentStart& start);
-  // Each returns where the record begins, counted from the batch's first byte (until begin_segment shifts
-  // it).
+  // Both overloads return the record's offset within the batch. A later prepend_segment_start() shifts it.
   std::size_t add(RecordType type, std::string_view body);
   std::size_t add(const raft::Entry& entry);
 
   [[nodiscard]] bool empty() const { return bytes_.empty(); }
   [[nodiscard]] std::size_t size_bytes() const { return bytes_.size(); }
-  // The bytes to write at `offset_bytes` of the segment with this salt. At least one record was added.
+  // Returns the bytes to write at `offset_bytes` of the segment with this salt. The batch must not be empty.
   [[nodiscard]] std::string_view finish(std::uint64_t salt, std::uint64_t offset_bytes, std::uint64_t number);
 
  private:

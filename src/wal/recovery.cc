@@ -16,17 +16,17 @@ using Checked = std::expected<void, OpenError>;
 
 constexpr std::size_t kCopyBytes = 1024 * 1024;
 
-// A segment file as it was found.
+// A segment file, with what recovery has found out about it.
 struct Found {
   Segment segment;
   std::string name;
-  bool is_tail = false;                           // SegmentName::tail
-  bool is_used = false;                           // has at least one whole batch
-  bool has_garbage = false;                       // behind its last whole batch, or behind the header
-  std::uint64_t end_bytes = kSegmentHeaderBytes;  // of its whole batches
+  bool is_tail = false;                           // The file is named NUMBER.tail.
+  bool is_used = false;                           // It has at least one intact batch.
+  bool has_garbage = false;                       // There are non-zero bytes after end_bytes.
+  std::uint64_t end_bytes = kSegmentHeaderBytes;  // Where its intact batches end.
 };
 
-// The newest entries that fit the budget, without a gap.
+// Keeps the newest consecutive entries that fit into `max_bytes`, but at least one.
 class Tail {
  public:
   explicit Tail(std::size_t max_bytes) : max_bytes_(max_bytes) {}
@@ -68,6 +68,12 @@ class Tail {
   std::deque<raft::Entry> entries_;
 };
 
+// Recovers a log in two phases. scan() verifies all segments and builds the index without changing the disk.
+// Only if it succeeds does repair() delete temporary files and discard a torn tail.
+//
+// Each batch is synced before the next one is written, so only the newest batch can be torn. Invalid bytes
+// after the last intact batch are therefore a torn tail if there is no trace of a later batch, and damage
+// otherwise.
 class Reader {
  public:
   Reader(FileSystem& files, std::string folder, const Options& options)
@@ -108,10 +114,10 @@ class Reader {
   Tail tail_;
   LogIndex index_;
   std::vector<raft::ConfigurationAt> configurations_;
-  std::vector<Found> found_;  // sorted by number
+  std::vector<Found> found_;  // Sorted by segment number.
   std::vector<std::string> temporaries_;
-  std::optional<std::uint64_t> next_batch_;  // nothing: the first batch that is met tells it
-  std::size_t last_used_ = 0;                // in found_; valid once a segment is used
+  std::optional<std::uint64_t> next_batch_;  // The expected batch number; nullopt accepts any number.
+  std::size_t last_used_ = 0;                // An index into segments_; valid only if any_used_ is set.
   bool any_used_ = false;
   std::uint64_t last_batch_at_ = 0;
   bool ends_with_seal_ = false;
@@ -148,7 +154,8 @@ Checked Reader::list_segments() {
     found.segment.header.number = number;
     found_.push_back(std::move(found));
   }
-  // All headers before any content: of a newer format nothing is judged.
+  // Read all headers before any batch, so that a log of a newer format is reported as such and not as
+  // damaged.
   for (Found& found : found_) {
     if (auto opened = open_segment(found); !opened) return opened;
   }
@@ -212,8 +219,8 @@ Checked Reader::read_segment(Found& found) {
   return judge_rest(found, *bytes);
 }
 
-// Only one place can be torn: where the newest batch was being written. That is the first segment with
-// garbage; behind it everything must be as it was made.
+// Called for a segment that has data after its header. Reports damage if an earlier segment has garbage: a
+// torn write can only be the last write, so all segments after it would still be empty.
 Checked Reader::check_nothing_bad_before(const Found& found) const {
   for (const Found& earlier : found_) {
     if (&earlier == &found) break;
@@ -225,8 +232,9 @@ Checked Reader::check_nothing_bad_before(const Found& found) const {
   return {};
 }
 
-// What lies behind the last whole batch. Zeros: the end, or a batch that begins in the next segment. Else one
-// batch may be torn, the newest of all; any sign of a newer one proves that it was synced.
+// Examines the bytes after the segment's last intact batch. If they are all zero, the log either ends here or
+// continues in the next segment. Other bytes may be a torn last batch. But a record of a later batch proves
+// that the invalid batch had been synced, so that it is damaged and not torn.
 Checked Reader::judge_rest(Found& found, std::string_view bytes) {
   if (!next_batch_) {
     return damaged(found.name, found.end_bytes, "the oldest segment has lost its first batch");
@@ -247,7 +255,8 @@ Checked Reader::check_end() {
   if (found_.empty()) return {};
   const std::uint64_t newest = found_.back().segment.header.number;
   if (!any_used_) {
-    // The log was being made: segments 1 and 2, then the first batch.
+    // A crash interrupted the creation of the log, which creates segments 1 and 2 and then writes the first
+    // batch.
     const std::size_t made = found_.size();
     if (found_.front().segment.header.number != 1 || made > 2 || (made == 2 && found_[1].has_garbage)) {
       return damaged(found_.front().name, kSegmentHeaderBytes, "the log has lost its batches");
@@ -255,7 +264,7 @@ Checked Reader::check_end() {
     return {};
   }
   if (newest == found_[last_used_].segment.header.number) {
-    // A segment is used only once the next one is in place.
+    // The last used segment must have a successor, because the log creates that before using a segment.
     return damaged(segment_file_name(newest + 1), 0, "the segment is missing");
   }
   for (std::size_t i = last_used_ + 2; i < found_.size(); ++i) {
@@ -291,7 +300,7 @@ LogIndex::Step Reader::apply(const Found& found, const RecordView& record) {
       const auto start = decode_segment_start(record.body);
       if (!start) return std::unexpected(start.error());
       if (&found == &found_.front()) {
-        // Nothing was deleted before segment 1, so nothing can have been before it.
+        // Segment 1 has no predecessor, so it must start with an empty log.
         if (found.segment.header.number == 1 && *start != SegmentStart{}) {
           return std::unexpected("the first segment does not begin with an empty log");
         }
@@ -362,12 +371,13 @@ LogIndex::Step Reader::apply_compaction(const Found& found, const RecordView& re
   return {};
 }
 
-// Nothing before this changed the disk. A crash at any step leaves a log that recovers to the same content.
+// The first step of recovery that changes the disk. After a crash at any point in it, the log recovers to the
+// same contents.
 Checked Reader::repair() {
   for (const std::string& name : temporaries_) {
     if (auto removed = files_.remove(path(name)); !removed) return disk_failed(removed.error());
   }
-  // A rename or a removal of the last life may have been seen by us and not yet be durable.
+  // A rename or removal by the previous process run may be visible without being durable yet.
   if (auto synced = files_.sync_folder(folder_); !synced) return disk_failed(synced.error());
   for (Found& found : found_) {
     if (!found.is_tail && !found.has_garbage) continue;
@@ -376,8 +386,9 @@ Checked Reader::repair() {
   return write_last_batch_again();
 }
 
-// After a failed fdatasync the kernel takes the pages for clean: the batch that was just read may be in
-// memory alone, and a sync would write nothing. The batches before it were synced before it was written.
+// Writes the last batch back in place and syncs it. After a failed fdatasync the kernel marks the pages as
+// clean, so the batch may exist only in the page cache, and a sync alone would write nothing. All earlier
+// batches are safe, because each was synced before the next was written.
 Checked Reader::write_last_batch_again() {
   if (!any_used_) return {};
   const Found& found = found_[last_used_];
@@ -394,10 +405,12 @@ Checked Reader::write_last_batch_again() {
   return {};
 }
 
-// The zeros must be durable before the place is used again. If their sync fails they stay in the kernel's
-// memory alone, and the next recovery sees no garbage: so the name keeps it in mind until they are. A power
-// failure may undo either rename: the first together with the zeros, so that the garbage is seen again; the
-// second at the cost of zeros that are written once more.
+// Overwrites a torn tail with zeros, which must be durable before new batches are written there. If the sync
+// of the zeros fails, they exist only in the page cache, and the next recovery would see nothing to repair.
+// So the segment is named NUMBER.tail until the sync has succeeded.
+//
+// The renames need no sync. If a power failure undoes the first one, recovery finds any remaining garbage
+// again. If it undoes the second one, recovery just writes the zeros again.
 Checked Reader::drop_torn_tail(Found& found) {
   const std::uint64_t number = found.segment.header.number;
   const std::string in_place = path(segment_file_name(number));

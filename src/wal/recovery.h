@@ -1,5 +1,6 @@
-// Recovery: reads a log's segments, decides between a torn tail and damage, and puts on disk again what it
-// keeps. Everything that it reads is foreign. Owned by: Log::open, on the thread that calls it.
+// Recovers the log at startup: reads and verifies all segments, distinguishes a torn tail from damage,
+// discards a torn tail, and makes sure that everything else is on stable storage. The contents of the files
+// are treated as untrusted input. Runs on the thread that calls Log::open().
 #pragma once
 
 #include <cstdint>
@@ -17,16 +18,16 @@
 
 namespace parley::wal {
 
-// Where the next batch goes, and what there is before it.
+// The contents of a recovered log, and the position at which writing continues.
 struct Recovery {
   LogIndex index;
   raft::RecoveredLog log;
-  std::map<std::uint64_t, Segment>
-      used;                     // by number; the last one is where the next batch goes if it has room
-  std::vector<Segment> unused;  // in place, zero behind their headers
-  std::uint64_t end_bytes = kSegmentHeaderBytes;  // of what is used in the last used segment
+  // The segments that contain batches, by number. The next batch goes into the last one if it fits.
+  std::map<std::uint64_t, Segment> used;
+  std::vector<Segment> unused;                    // Preallocated segments, with only zeros after the header.
+  std::uint64_t end_bytes = kSegmentHeaderBytes;  // Where the batches end in the last used segment.
   std::uint64_t next_batch_number = 1;
-  std::uint64_t compaction_segment = 0;  // holds the newest compaction record
+  std::uint64_t compaction_segment = 0;  // The segment that holds the newest compaction record.
   bool ends_with_seal = false;
   bool dropped_torn_tail = false;
 };
@@ -35,8 +36,9 @@ struct Recovery {
   return std::unexpected(OpenError{.disk = std::move(error)});
 }
 
-// Reads and repairs (docs/log-format.md, Recovery). No segment at all: nothing. Segments but no batch (the
-// log's making was cut short): no `used` segment. The folder must be locked.
+// Reads and repairs the log (see "Recovery" in docs/log-format.md). The folder must be locked. Returns
+// nullopt if there are no segments. If a crash interrupted the creation of the log, there are segments but no
+// batches, and `used` is empty.
 [[nodiscard]] std::expected<std::optional<Recovery>, OpenError> recover(FileSystem& files,
                                                                         const std::string& folder,
                                                                         const Options& options);

@@ -12,12 +12,12 @@
 namespace parley::wal {
 namespace {
 
-constexpr std::size_t kDigits = 20;  // of the largest 64-bit number: names sort as numbers do
-constexpr std::string_view kSuffixes[] = {".log", ".tail", ".tmp"};  // by SegmentName
+constexpr std::size_t kDigits = 20;  // Fits any 64-bit number, so that names sort numerically.
+constexpr std::string_view kSuffixes[] = {".log", ".tail", ".tmp"};  // Indexed by SegmentFileKind.
 constexpr std::uint64_t kFirstSizeBytes = 1024 * 1024;
 constexpr std::size_t kFillBytes = 1024 * 1024;
 
-// splitmix64: spreads a seed and a counter over 64 bits.
+// The SplitMix64 mixing function. It derives the segment salts from the seed and a counter.
 std::uint64_t spread(std::uint64_t value) {
   value += 0x9e37'79b9'7f4a'7c15;
   value = (value ^ (value >> 30)) * 0xbf58'476d'1ce4'e5b9;
@@ -81,11 +81,11 @@ DiskResult<void> SegmentMaker::ready(std::uint64_t number) {
   if (next_number_ > number) {
     return {};
   }
-  // What had run out may be there again by now; any other error of the disk is final.
+  // A transient error may have cleared by now, so retry below. Any other disk error is permanent.
   if (error_ && !error_->may_pass()) {
     return std::unexpected(*error_);
   }
-  // With an error the thread rests, so that it makes nothing beside us.
+  // Create the segments on this thread. The background thread, if there is one, pauses while error_ is set.
   while (next_number_ <= number) {
     const std::uint64_t next = next_number_;
     lock.unlock();
@@ -118,8 +118,8 @@ DiskResult<Segment> SegmentMaker::take(std::uint64_t number, std::uint64_t size_
     }
     return larger;
   }
-  // Takes the place of the smaller one by its rename. After an error nobody knows which of them the disk has:
-  // the next call makes another.
+  // The rename replaces the smaller segment. After an error it is unknown which of the two files is on the
+  // disk, so the smaller one is not put back into unused_, and the next call creates a new one.
   return put_in_place(std::move(*larger));
 }
 
@@ -162,7 +162,7 @@ DiskResult<Segment> SegmentMaker::make(std::uint64_t number, std::uint64_t size_
   return segment ? put_in_place(std::move(*segment)) : segment;
 }
 
-// Under its temporary name.
+// Creates and fills a segment under its temporary name.
 DiskResult<Segment> SegmentMaker::write(std::uint64_t number, std::uint64_t size_bytes) {
   SegmentHeader header{.number = number,
                        .incarnation = settings_.incarnation,
@@ -178,13 +178,13 @@ DiskResult<Segment> SegmentMaker::write(std::uint64_t number, std::uint64_t size
   const std::string temporary = settings_.folder + "/" + segment_file_name(number, SegmentName::temporary);
   auto file = files_.create(temporary);
   if (!file && file.error().errno_value == EEXIST && files_.remove(temporary)) {
-    file = files_.create(temporary);  // an attempt could not even be removed
+    file = files_.create(temporary);  // An earlier attempt had left its temporary file behind.
   }
   if (!file) {
     return std::unexpected(file.error());
   }
   if (auto filled = fill(**file, header); !filled) {
-    // Give back what space it took. If even that fails the next attempt or start tries again.
+    // Free the space. If the removal fails too, the next attempt or the next recovery removes the file.
     [[maybe_unused]] const auto removed = files_.remove(temporary);
     return std::unexpected(filled.error());
   }
@@ -203,8 +203,9 @@ DiskResult<Segment> SegmentMaker::put_in_place(Segment segment) {
   return done ? DiskResult<Segment>(std::move(segment)) : std::unexpected(done.error());
 }
 
-// Asked first: to fill the disk and take it back again and again would leave others no room either. Who is
-// not told goes on, and finds out.
+// Fails with ENOSPC if a segment of this size would leave too little free space. Without this check, repeated
+// attempts would fill the disk again and again, and other writers would fail too. If the free space is
+// unknown, the check passes, and the write itself may fail.
 DiskResult<void> SegmentMaker::find_room(std::uint64_t size_bytes) const {
   const auto room = files_.room(settings_.folder);
   if (room && room->free_bytes < size_bytes + std::min(settings_.left_free_bytes, room->size_bytes / 16)) {
@@ -214,7 +215,8 @@ DiskResult<void> SegmentMaker::find_room(std::uint64_t size_bytes) const {
   return {};
 }
 
-// Syncs every part by itself: one large sync would hold up the batches that are written meanwhile.
+// Writes the header and the zeros. Each part is synced separately, because one large sync would delay the
+// batches that the log writes in the meantime.
 DiskResult<void> SegmentMaker::fill(File& file, const SegmentHeader& header) const {
   std::string part = encode(header);
   for (std::uint64_t at = 0; at < header.size_bytes && !is_stopping();) {

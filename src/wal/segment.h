@@ -1,4 +1,4 @@
-// Segment files: their names, and the SegmentMaker that makes them ahead of use. Owned by: Log.
+// The names of segment files, and the SegmentAllocator, which creates segments before the log needs them.
 #pragma once
 
 #include <condition_variable>
@@ -17,10 +17,9 @@
 namespace parley::wal {
 
 enum class SegmentName : std::uint8_t {
-  in_place,  // NUMBER.log
-  tail,  // NUMBER.tail: recovery is dropping a torn tail of it; what lies behind its last batch is not zero
-         // for sure
-  temporary,  // NUMBER.tmp: being made, never used
+  in_place,   // NUMBER.log: a complete segment.
+  tail,       // NUMBER.tail: recovery has not finished zeroing a torn tail in this segment.
+  temporary,  // NUMBER.tmp: a segment that is still being created.
 };
 
 struct SegmentFileName {
@@ -29,7 +28,7 @@ struct SegmentFileName {
 };
 
 [[nodiscard]] std::string segment_file_name(std::uint64_t number, SegmentName kind = SegmentName::in_place);
-// Nothing: a file that is none of the log's.
+// Returns nullopt if `name` is not the name of a segment file.
 [[nodiscard]] std::optional<SegmentFileName> parse_segment_file_name(std::string_view name);
 
 struct Segment {
@@ -37,8 +36,9 @@ struct Segment {
   std::shared_ptr<File> file;
 };
 
-// Makes zero-filled segments: written, synced, renamed into place, folder synced. With a thread of its own,
-// or without (the caller of ready() then does the work). want, ready and take: the disk thread.
+// Preallocates segments. Each is filled with zeros under a temporary name, synced and renamed, and then the
+// folder is synced. A background thread normally does this work. Without that thread, ensure_created() does
+// it. The public methods are called only on the disk thread.
 class SegmentMaker {
  public:
   struct Settings {
@@ -46,26 +46,27 @@ class SegmentMaker {
     raft::Incarnation incarnation;
     std::uint64_t seed = 0;
     std::uint64_t largest_size_bytes = 0;
-    std::uint64_t left_free_bytes = 0;      // of the disk, by each that is made
-    std::uint32_t version = kFirstVersion;  // of the segments that it makes, until told otherwise
+    std::uint64_t left_free_bytes = 0;      // Disk space that must remain free after creating a segment.
+    std::uint32_t version = kFirstVersion;  // The format of new segments, until set_version().
     bool in_thread = true;
   };
 
-  // `next_number`: the first segment that is not in place yet.
+  // `next_number` is the number of the first segment that does not exist yet.
   SegmentMaker(FileSystem& files, Settings settings, std::uint64_t next_number);
   SegmentMaker(const SegmentMaker&) = delete;
   SegmentMaker& operator=(const SegmentMaker&) = delete;
   ~SegmentMaker();
 
-  // A segment that recovery found in place and unused.
+  // Adds an existing, unused segment that recovery has found.
   void adopt(Segment segment);
-  // Starts to make all up to `number`, if there is a thread.
+  // Asks the background thread, if there is one, to create all segments up to `number`. Does not wait.
   void want(std::uint64_t number);
-  // All up to `number` are in place, or an error.
+  // Blocks until all segments up to `number` exist, or returns an error.
   [[nodiscard]] DiskResult<void> ready(std::uint64_t number);
-  // The unused segment `number`, which is ready, remade if it is smaller than `size_bytes`.
+  // Hands over the unused segment `number`, which must already exist. If it is smaller than `size_bytes`, it
+  // is first replaced by a larger one.
   [[nodiscard]] DiskResult<Segment> take(std::uint64_t number, std::uint64_t size_bytes);
-  // Of what is made from now on.
+  // Sets the format version of the segments that are created from now on.
   void use_version(std::uint32_t version);
 
  private:
@@ -89,7 +90,7 @@ class SegmentMaker {
   std::uint32_t version_;
   bool is_making_ = false;
   bool stops_ = false;
-  std::optional<DiskError> error_;  // of the thread; ready() tells it
+  std::optional<DiskError> error_;  // The background thread's error, which ensure_created() handles.
   std::thread thread_;
 };
 
