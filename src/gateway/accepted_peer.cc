@@ -51,6 +51,7 @@ void AcceptedPeer::on_frame(std::string_view frame) {
 
 void AcceptedPeer::on_part() {
   if (from_ && !context_.stopping) {
+    // An empty batch shows the node that the peer is alive while a large frame is still arriving.
     context_.handler->on_messages(*from_, {});
   }
 }

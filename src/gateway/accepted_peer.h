@@ -1,5 +1,6 @@
-// AcceptedPeer: a connection that a peer dialled, on which it sends to this node. Private to gateway. Owned
-// by: the list of open ones. The loop's thread.
+// InboundPeerConnection is a connection that a peer opened to this node. The peer sends its messages on it,
+// and this node sends only Hellos. No message reaches the node before the peer's Hello has passed admission.
+// Used only on the network thread.
 #pragma once
 
 #include <chrono>
@@ -15,8 +16,8 @@
 
 namespace parley::gateway {
 
-// Logs troubles with whoever dials, each once. Strangers could go on for ever: beyond so many in a minute
-// nothing is told.
+// Logs problems with inbound connections, each distinct line once. Any host can connect and cause new lines
+// without end, so the number of lines per minute is limited too.
 class StrangerLog {
  public:
   void tell(PeerContext& context, const PeerLogLine& line);
@@ -28,17 +29,18 @@ class StrangerLog {
 
 class AcceptedPeer final : public PeerWire::Owner {
  public:
-  // `gone`: it has ended, and may be destroyed soon, but not in that call.
+  // `on_closed` is called when the connection has ended. The callback may schedule the destruction of this
+  // object, but must not destroy the object directly.
   AcceptedPeer(PeerContext& context, StrangerLog& log, std::function<void()> gone)
       : context_(context), log_(log), gone_(std::move(gone)) {}
   ~AcceptedPeer() override;
   AcceptedPeer(const AcceptedPeer&) = delete;
   AcceptedPeer& operator=(const AcceptedPeer&) = delete;
 
-  // Before anything is heard on it.
+  // Must be called before the wire delivers its first frame.
   void use(std::shared_ptr<PeerWire> wire) { wire_ = std::move(wire); }
   void send_hello();
-  // It has had its time to say who it is.
+  // Closes the connection if the peer has not sent an acceptable Hello by now.
   void on_handshake_over();
 
   // PeerWire::Owner
@@ -48,7 +50,7 @@ class AcceptedPeer final : public PeerWire::Owner {
   void on_end(const WireEnd& end) override;
 
  private:
-  // The error refuses the connection.
+  // Both methods return the reason for rejecting the connection, or nullopt if the input was accepted.
   [[nodiscard]] std::optional<std::string> take_frame(std::string_view frame);
   [[nodiscard]] std::optional<std::string> take_hello(const node::Hello& hello);
 
@@ -56,7 +58,7 @@ class AcceptedPeer final : public PeerWire::Owner {
   StrangerLog& log_;
   const std::function<void()> gone_;
   std::shared_ptr<PeerWire> wire_;
-  std::optional<node::Speaker> from_;  // who said so in its Hello
+  std::optional<node::Speaker> from_;  // The peer, as named by its first Hello. Nullopt until then.
 };
 
 }  // namespace parley::gateway

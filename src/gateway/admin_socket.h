@@ -1,6 +1,6 @@
-// AdminSocket: a Unix socket in the data folder, as one more address of the gateway. The mode of its file
-// says who may connect; so what comes there needs no token for what concerns the cluster. Owned by: the
-// program; ends before the gateway does.
+// AdminSocket adds a Unix socket in the data folder to the addresses on which the gateway listens. The file's
+// permissions decide which users can connect, so cluster administration over this socket needs no token. An
+// AdminSocket must be destroyed before its gateway.
 #pragma once
 
 #include <expected>
@@ -13,10 +13,10 @@ namespace parley::gateway {
 
 class AdminSocket {
  public:
-  // This process must hold the folder. The error says why there is none, for people.
+  // The process must hold the lock on `data_folder`. The error is a message for the operator.
   [[nodiscard]] static std::expected<std::unique_ptr<AdminSocket>, std::string> listen(
       const std::string& data_folder, Gateway& gateway);
-  // Takes no more connections, and removes the file.
+  // Stops accepting connections and removes the socket file.
   ~AdminSocket();
   AdminSocket(const AdminSocket&) = delete;
   AdminSocket& operator=(const AdminSocket&) = delete;

@@ -33,7 +33,7 @@ Callee of_health(std::string_view name, service::MethodKind kind) {
 }
 
 struct TextHash {
-  using is_transparent = void;  // NOLINT(readability-identifier-naming): the library's name
+  using is_transparent = void;  // NOLINT(readability-identifier-naming): the standard library's name
   std::size_t operator()(std::string_view text) const { return std::hash<std::string_view>()(text); }
 };
 using Callees = std::unordered_map<std::string, Callee, TextHash, std::equal_to<>>;

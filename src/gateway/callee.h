@@ -1,5 +1,5 @@
-// Callee: what a path means to whoever calls it: a method of the API, or of gRPC's health protocol. Private
-// to gateway. Owned by: nobody, constants. Any thread.
+// The table that maps a request path to an RPC method. It contains the methods of Parley's API and those of
+// the gRPC health protocol. The table is constant, so any thread may use it.
 #pragma once
 
 #include <string>
@@ -21,14 +21,15 @@ struct Callee {
   std::string_view name;
   service::MethodKind kind = service::MethodKind::unary;
   bool is_write = false;
-  bool knows_operator = false;  // who comes over the admin socket needs no token
-  bool is_audited = false;
-  service::MethodId id;                                // of the API; none: of health
-  const google::protobuf::Message* request = nullptr;  // prototypes
+  bool knows_operator = false;  // True if a caller on the admin socket needs no token for this method.
+  bool is_audited = false;      // True if the service needs the caller's address and user agent.
+  service::MethodId id;         // Unset for the methods of the health protocol.
+  // Protobuf prototypes of the request and response messages.
+  const google::protobuf::Message* request = nullptr;
   const google::protobuf::Message* response = nullptr;
 };
 
-// "/parley.v1.MessageService/SendMessage". None: there is no such method.
+// Looks up a path such as "/parley.v1.MessageService/SendMessage". Returns null if there is no such method.
 [[nodiscard]] const Callee* find_callee(std::string_view path);
 
 }  // namespace parley::gateway

@@ -21,7 +21,7 @@ std::string client_address(std::string_view other_host, const Request& request,
   for (; client && !hops.empty() && std::ranges::any_of(proxies, has_client); hops.pop_back()) {
     const std::string_view hop = hops.back();
     client = base::IpNetwork::parse(hop).or_else([hop] {
-      return base::IpNetwork::parse(hop.substr(0, hop.rfind(':')));  // some add the port
+      return base::IpNetwork::parse(hop.substr(0, hop.rfind(':')));  // Some proxies append the port.
     });
   }
   return client ? client->address() : std::string();

@@ -1,4 +1,4 @@
-// Where a request comes from. Private to gateway. Owned by: nobody. Any thread.
+// Determines the IP address of the client that sent a request, which may have come through trusted proxies.
 #pragma once
 
 #include <span>
@@ -10,8 +10,9 @@
 
 namespace parley::gateway {
 
-// The connection's other end; as long as that is a proxy, whom it names last in X-Forwarded-For. What stands
-// before, the client may have made up. Empty: it is no IP address.
+// Starts with `remote_host`, the other end of the connection. While the current address is one of `proxies`,
+// moves on to the next X-Forwarded-For entry from the right. Entries further left are ignored, because the
+// client may have forged them. Returns an empty string if the result is not an IP address.
 [[nodiscard]] std::string client_address(std::string_view other_host, const Request& request,
                                          std::span<const base::IpNetwork> proxies);
 

@@ -7,7 +7,8 @@
 
 namespace parley::gateway {
 
-// Answers of the API have been charged; others may show a client what it has sent, or much of this node.
+// The service has already charged the API's responses. Other responses can be large too, because they may
+// echo the client's request or describe the node.
 void charge_answer(Response& response, service::AnswerBudget& answers) {
   constexpr std::size_t kUnchargedBytes = 8'192;
   if (response.charge.bytes() > 0 || response.body.size() <= kUnchargedBytes) {

@@ -1,6 +1,8 @@
-// ClientConnection: one connection of a client, whatever it speaks, as the gateway sees it; and what
-// connections need of their gateway. Private to gateway. Owned by: the gateway's list, and whatever waits for
-// its socket. The gateway's thread alone.
+// ClientConnection is the interface through which a Listener manages an accepted connection of any protocol.
+// ConnectionContext holds the state that all connections of one Listener share.
+//
+// A connection is kept alive by the Listener's map and by pending waits on its socket. Used only on the
+// network thread.
 #pragma once
 
 #include <chrono>
@@ -26,43 +28,46 @@ class ClientConnection {
 
   virtual ~ClientConnection() = default;
   virtual void close() = 0;
-  // Takes no further request, and closes when all are answered.
+  // Stops accepting requests, and closes the connection once the requests in progress have been answered.
   virtual void drain() = 0;
-  // Something takes too long: on_due() cuts it off.
+  // The Listener polls this method, and calls on_timer() if it returns true. on_timer() acts on the expired
+  // timeout, usually by closing the connection.
   [[nodiscard]] virtual bool is_due(Time now) const = 0;
   virtual void on_due(Time now) = 0;
 };
 
-// What a connection speaks, as its first bytes tell. What is none of these is taken for HTTP/1.1.
+// The protocol of a connection, detected from its first bytes. Unrecognized bytes are treated as HTTP/1.1.
 enum class Speech : std::uint8_t { http1, http2, node };
 
-// What is known of a connection from its beginning.
+// A newly accepted socket. The id stays the same when another connection object takes over the socket.
 struct Accepted {
   std::uint64_t id = 0;
   std::unique_ptr<Socket> socket;
-  bool is_operator = false;  // it came over the admin socket
+  bool is_operator = false;  // True if the connection came through the admin socket.
 };
 
-// What connections need of their gateway, and count there. Outlives them.
+// The settings, callbacks and counters that the connections of one Listener share. Outlives the connections.
 struct ConnectionHome {
   GatewayLimits limits;
   Loop& loop;
   RequestHandler& handler;
-  std::span<char> scratch;                  // what is read now; nobody keeps it
-  std::function<void(std::uint64_t)> gone;  // drops the connection of this id from the list
-  // Its first bytes are not those of HTTP/1.1: somebody else takes its place.
+  std::span<char> scratch;  // Shared read buffer. The next read on any connection overwrites it.
+  std::function<void(std::uint64_t)> gone;  // Removes the connection with this id from the Listener.
+  // Replaces an HTTP/1.1 connection whose first bytes turned out to belong to another protocol.
   std::function<void(Accepted, Speech, std::string_view first)> hand_over;
+  // Limits the memory held by responses that clients have not read yet.
   std::shared_ptr<service::AnswerBudget> answers;
-  bool is_draining = false;           // no further request on any connection
-  std::size_t coming_body_bytes = 0;  // of requests that are coming in
+  bool is_draining = false;           // True once the connections must accept no further requests.
+  std::size_t coming_body_bytes = 0;  // Total of all requests that are still being received.
   std::size_t streams = 0;
-  std::size_t unread_answers = 0;  // over HTTP/2
+  std::size_t unread_answers = 0;  // Counted for HTTP/2 only.
   std::uint64_t bytes_read = 0;
   std::uint64_t bytes_written = 0;
   std::map<unsigned, std::uint64_t> answers_by_status;
 
-  // So much more of a body has come; what is there counts, not what was announced: a word costs a client
-  // nothing. False: it is too much together with all others.
+  // Records that a request body has grown from `counted_bytes` to `size_bytes`, and updates `counted_bytes`.
+  // Returns false if all incoming bodies together exceed the limit. Only received bytes count, because a
+  // client can announce a large Content-Length at no cost to itself.
   [[nodiscard]] bool count_body(std::size_t& counted_bytes, std::size_t size_bytes) {
     coming_body_bytes += size_bytes - counted_bytes;
     counted_bytes = size_bytes;
@@ -75,8 +80,8 @@ struct ConnectionHome {
   }
 };
 
-// Of what nobody has charged yet, with what is left of the budget; without room something smaller is
-// answered.
+// Charges a large response body to the budget for unread responses, unless the body is already charged. If
+// the budget is exhausted, replaces `response` with a short OVERLOADED error.
 void charge_answer(Response& response, service::AnswerBudget& answers);
 
 }  // namespace parley::gateway

@@ -55,7 +55,8 @@ class CodeBringer final : public ClientConnection, public std::enable_shared_fro
     }
     spdlog::info("{} has brought a code, and gets the cluster's authority", host);
     const std::array<std::string_view, 1> all = {*authority};
-    (void)accepted_.socket->write(all);  // one small record, for which a new socket has room
+    // One small TLS record always fits into the send buffer of a new socket.
+    (void)accepted_.socket->write(all);
   }
 
   ConnectionHome& home_;

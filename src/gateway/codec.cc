@@ -24,7 +24,7 @@ std::string shortened(std::string_view text) {
     return std::string(text);
   }
   while (size_bytes > 0 && (static_cast<unsigned char>(text[size_bytes]) & 0xc0U) == 0x80U) {
-    --size_bytes;  // inside a UTF-8 sequence
+    --size_bytes;  // Do not cut inside a UTF-8 sequence.
   }
   return std::string(text.substr(0, size_bytes)) + "...";
 }
@@ -119,7 +119,7 @@ std::string base64(std::string_view bytes) {
   std::string text(sodium_base64_encoded_len(bytes.size(), sodium_base64_VARIANT_ORIGINAL_NO_PADDING), '\0');
   sodium_bin2base64(text.data(), text.size(), reinterpret_cast<const unsigned char*>(bytes.data()),
                     bytes.size(), sodium_base64_VARIANT_ORIGINAL_NO_PADDING);
-  text.pop_back();  // the zero behind it
+  text.pop_back();  // Remove the terminating NUL.
   return text;
 }
 

@@ -1,6 +1,6 @@
-// How messages of calls are written: as JSON or protobuf, bare or in an envelope, which is the same in
-// Connect's streams and in gRPC: a flag byte, the length in four, the message. Private to gateway. Owned by:
-// nobody. Any thread.
+// Converts RPC messages between the client's encoding (JSON or protobuf) and the protobuf bytes that the
+// service uses, and adds or removes envelopes. An envelope consists of a flag byte, a four-byte big-endian
+// length and the message. gRPC and Connect streams use the same envelope format.
 #pragma once
 
 #include <cstddef>
@@ -22,20 +22,20 @@ struct RequestMessage {
   bool is_gzip = false;
 };
 
-// What the client sent, as the protobuf bytes that the service takes.
+// Converts a request from the client's codec to protobuf bytes. Fails if the JSON is malformed.
 [[nodiscard]] base::Result<std::string> to_proto(const Callee& callee, Codec codec, std::string message);
-// What was answered, in the client's codec.
+// Converts a response from protobuf bytes to the client's codec.
 [[nodiscard]] std::string from_proto(const Callee& callee, Codec codec, std::string response);
 
 inline constexpr std::size_t kEnvelopeBytes = 5;
 [[nodiscard]] std::string envelope(std::uint8_t flags, std::string_view message);
-// The length that an envelope tells, which is there as far as its fifth byte.
+// Returns the message length from an envelope's header. `envelope` must hold at least the five header bytes.
 [[nodiscard]] std::size_t told_bytes(std::string_view envelope);
 inline constexpr char kCompressedFlag = 0x01;
 // Returns the one message of a request. `has_gzip_header` says whether the request's headers announce gzip;
 // the envelope's flag then says whether this message uses it.
 [[nodiscard]] base::Result<RequestMessage> open_envelope(std::string body, Codec codec, bool has_gzip_header);
 
-[[nodiscard]] std::string base64(std::string_view bytes);  // without padding
+[[nodiscard]] std::string base64(std::string_view bytes);  // Without padding.
 
 }  // namespace parley::gateway

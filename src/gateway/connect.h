@@ -1,5 +1,5 @@
-// The Connect protocol, over HTTP/1.1 and HTTP/2: its errors and headers. Knows no connection. Private to
-// gateway. Owned by: nobody. Any thread.
+// Error encoding and request headers of the Connect RPC protocol, which works over HTTP/1.1 and HTTP/2. These
+// functions do no I/O.
 #pragma once
 
 #include <cstdint>
@@ -13,18 +13,21 @@
 
 namespace parley::gateway {
 
-// "not_found" and so on, and the status of an answer that is no stream.
+// Returns Connect's name for an error code, such as "not_found".
 [[nodiscard]] std::string_view code_name(base::Code code);
+// Returns the HTTP status with which a unary call reports `code`.
 [[nodiscard]] unsigned http_status(base::Code code);
 
-// {"code":…,"message":…,"details":[ErrorInfo]}: the body of an error, whatever the request's codec was.
+// Returns an error body of the form {"code":…,"message":…,"details":[ErrorInfo]}. Connect encodes errors as
+// JSON even if the request used protobuf.
 [[nodiscard]] std::string error_json(const base::Error& error);
 [[nodiscard]] Response error_response(const base::Error& error);
 
-// Checks the protocol version, and returns the deadline.
+// Validates the protocol version and timeout headers. Returns the deadline, or nullopt if the client set
+// none.
 [[nodiscard]] base::Result<std::optional<node::Deadline>> check_connect_headers(const Request& request);
 
-// The last envelope of a stream, which says why it ended.
+// Returns the last envelope of a Connect stream, which carries the stream's final status.
 [[nodiscard]] std::string end_of_stream(const base::Error& why);
 
 }  // namespace parley::gateway

@@ -9,7 +9,8 @@
 namespace parley::gateway {
 namespace {
 
-// All but `loop_` is the loop's thread's. What is left on the loop after end() finds nobody, or no turn.
+// All fields except `loop_` are used only on the network thread. A task that is still queued after the core
+// has stopped does nothing, because either this object is gone or `iteration_` is empty.
 class CoreOnLoop final : public node::CoreThread, public std::enable_shared_from_this<CoreOnLoop> {
  public:
   explicit CoreOnLoop(std::shared_ptr<Loop> loop) : loop_(std::move(loop)), timer_(loop_->context()) {}
@@ -44,7 +45,8 @@ class CoreOnLoop final : public node::CoreThread, public std::enable_shared_from
     };
   }
 
-  // A timer that rings too early is left as it is: setting it costs more than a turn with nothing to do.
+  // Runs one iteration of the core loop and sets the timer for the next. A timer that is already set for an
+  // earlier time is left alone, because resetting it costs more than an idle iteration.
   void take_turn() {
     is_awake_ = false;
     if (!turn_) {
@@ -54,7 +56,8 @@ class CoreOnLoop final : public node::CoreThread, public std::enable_shared_from
     if (next >= rings_at_) {
       return;
     }
-    rings_at_ = std::max(next, std::chrono::steady_clock::now());  // only real lateness is a stall
+    // Clamped to now, so that a due time that has already passed is not recorded as a stall.
+    rings_at_ = std::max(next, std::chrono::steady_clock::now());
     timer_.expires_at(next);
     timer_.async_wait([ring = if_alive(&CoreOnLoop::ring)](const boost::system::error_code& error) mutable {
       if (!error) {

@@ -1,6 +1,6 @@
-// The loop's thread as the node's core thread: the core turns when all sockets that were ready have been
-// read, and what it says leaves before anything is waited for. Owned by: the replica, which ends before the
-// loop.
+// Implements node::CoreThread on the network thread's event loop. An iteration of the core loop runs after
+// the ready sockets have been read, and the messages that it produces are written before the event loop
+// sleeps. The replica owns the returned object, and must stop before the event loop does.
 #pragma once
 
 #include <memory>

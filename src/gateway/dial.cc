@@ -37,7 +37,7 @@ void Dial::begin() {
 void Dial::connect() {
   const int socket = base::begin_to_connect(host_, port_);
   if (socket < 0) {
-    // Not at once: whoever dials is not done with it yet.
+    // Report the failure in a later task, because the caller is still setting up this attempt.
     context_.loop->post([self = shared_from_this()] { self->end({}); });
     return;
   }
@@ -134,7 +134,7 @@ void Dial::on_frame(std::string_view frame) {
     return;
   }
   for (const auto& message : *messages) {
-    const auto* hello = std::get_if<node::Hello>(&message);  // nothing else comes on this side
+    const auto* hello = std::get_if<node::Hello>(&message);  // The accepting side sends only Hellos.
     if (hello == nullptr || !wire_->may_be(hello->self.id) || !link_->on_answer(*hello)) {
       end({});
       return;

@@ -13,7 +13,8 @@
 namespace parley::gateway {
 namespace {
 
-// "application/json; charset=utf-8" is "application/json"; any other charset is another type.
+// Strips a UTF-8 charset, so that "application/json; charset=utf-8" becomes "application/json". Returns an
+// empty string, which matches no dialect, if the type has any other parameter.
 std::string_view media_type(std::string_view content_type) {
   const auto semicolon = content_type.find(';');
   std::string_view type = content_type.substr(0, semicolon);
@@ -112,7 +113,8 @@ Response Dialect::answer(const Callee& callee, service::Answer answer) const {
   } else if (protocol_ == Protocol::grpc_web) {
     response.body += grpc_web_trailers(grpc_done());
   }
-  // As JSON it may be six times as large. What a write has done is told all the same.
+  // JSON can be six times as large as protobuf, so the charge against the response budget is raised. The
+  // response to a write is sent even if that exceeds the budget, because the write has already happened.
   if (!response.charge.raise_to(response.body.size()) && !callee.is_write) {
     return refusal(service::overloaded());
   }
@@ -125,7 +127,8 @@ Response Dialect::refusal(const base::Error& error) const {
   }
   StreamEnd end = stream_end(error);
   if (protocol_ == Protocol::grpc && error.code == base::Code::unimplemented) {
-    // Perhaps since it was compressed: what is taken, clients read in a head that comes before the trailers.
+    // The cause may be an unsupported compression. Clients look for grpc-accept-encoding only in headers that
+    // are sent separately from the trailers, so this response has both.
     Response response = stream_head();
     response.trailers = std::move(end.trailers);
     return response;
@@ -134,7 +137,7 @@ Response Dialect::refusal(const base::Error& error) const {
   if (end.chunk) {
     response.body = content_of_chunk(*end.chunk);
   }
-  for (auto& [name, value] : end.trailers) {  // nothing is before them: they are the head
+  for (auto& [name, value] : end.trailers) {  // gRPC's "Trailers-Only" form sends the trailers as headers.
     response.headers.emplace_back(name, std::move(value));
   }
   return response;
@@ -155,7 +158,7 @@ Response Dialect::head() const {
   if (protocol_ == Protocol::connect_unary) {
     response.add("Cache-Control", "no-store");
   } else if (protocol_ != Protocol::grpc) {
-    // Proxies shall neither compress it nor wait until there is more of it.
+    // Stop proxies from compressing or buffering the stream.
     response.add("Cache-Control", "no-store, no-transform");
     response.add("X-Accel-Buffering", "no");
   }

@@ -1,5 +1,5 @@
-// Dialect: in which protocol a call is made and answered: Connect, gRPC or gRPC-Web, as JSON or protobuf.
-// Private to gateway. Owned by: nobody, a value. Any thread.
+// A Dialect is the protocol (Connect, gRPC or gRPC-Web) and encoding (JSON or protobuf) of one call. It
+// unpacks the request and builds the responses, so that the router can treat all protocols alike.
 #pragma once
 
 #include <array>
@@ -22,21 +22,24 @@ namespace parley::gateway {
 
 class Dialect {
  public:
-  // By the type of the body. Nothing: this method is not called so.
+  // Selects the dialect by the request's Content-Type. Returns nullopt if the type is unknown, or cannot be
+  // used with this kind of method or this HTTP version.
   [[nodiscard]] static std::optional<Dialect> of(const Request& request, service::MethodKind kind);
-  // "application/json, …": the types that Connect's clients may choose from.
+  // Returns the content types that Connect clients may use for this kind of method, separated by commas.
   [[nodiscard]] static std::string accepted_types(service::MethodKind kind);
 
   [[nodiscard]] Codec codec() const { return codec_; }
+  // Validates the protocol's request headers. Returns the deadline, or nullopt if the client set none.
   [[nodiscard]] base::Result<std::optional<node::Deadline>> check_headers(const Request& request) const;
   // Moves the message out of the request's body, without inflating or parsing it.
   [[nodiscard]] base::Result<RequestMessage> take_message(Request& request) const;
 
-  // Of a unary call.
+  // These build the response to a unary call that succeeded or failed.
   [[nodiscard]] Response answer(const Callee& callee, service::Answer answer) const;
   [[nodiscard]] Response refusal(const base::Error& error) const;
 
-  // Of a stream: errors, too, are told inside.
+  // These build the start and the end of a streaming response. The HTTP status is always 200, and errors are
+  // reported at the end of the stream.
   [[nodiscard]] Response stream_head() const;
   [[nodiscard]] StreamEnd stream_end(const base::Error& why) const;
 
@@ -60,13 +63,15 @@ class Dialect {
   std::string_view type_;
 };
 
-// Of a request that is not taken: in its own words where they are gRPC's, else as the web has it.
+// Builds the error response for a request that is rejected before it reaches a method. A native gRPC client
+// gets a gRPC status. Any other client gets the HTTP `status` with a JSON error body.
 [[nodiscard]] Response refusal_of(const Request& head, unsigned status, const base::Error& error);
 
-// gRPC itself, which no page can speak.
+// Returns true if the request is native gRPC, which browsers cannot send. gRPC-Web does not count.
 [[nodiscard]] bool is_for_programs(const Request& request);
 
-// The size of its message, as soon as that is told: of a request whose body is an envelope.
+// Returns the message size from the envelope header at the start of the body. Returns nullopt if the content
+// type uses no envelopes, or the envelope header has not arrived yet.
 [[nodiscard]] std::optional<std::size_t> announced_bytes(const Request& request);
 
 }  // namespace parley::gateway

@@ -35,16 +35,19 @@ namespace asio = boost::asio;
 using asio::posix::stream_descriptor;
 using Clock = std::chrono::steady_clock;
 
+// How often the timeouts of all connections are checked, and how long one tick may spend handling them.
 constexpr auto kTick = std::chrono::milliseconds(100);
 constexpr auto kTickSlice = std::chrono::milliseconds(2);
-constexpr auto kAcceptPause = std::chrono::milliseconds(200);  // where no file can be opened
-constexpr auto kQuietFor = std::chrono::seconds(60);           // between two log lines of one trouble
+constexpr auto kAcceptPause = std::chrono::milliseconds(200);  // After accept() ran out of resources.
+constexpr auto kQuietFor = std::chrono::seconds(60);  // Minimum time between two warnings about accept().
 constexpr int kAcceptsAtOnce = 64;
 constexpr std::size_t kScratchBytes = 64UL * 1024;
-constexpr std::size_t kOtherFiles = 512;  // of the log, the state, other nodes
+constexpr std::size_t kOtherFiles = 512;  // File descriptors for the log, the state and peers.
+// An RLIMIT_NOFILE below this value causes a warning.
 constexpr std::size_t kFewFiles = 4'096;
 
-// Connections are let go that nobody answers on: within a minute, whether something is to be sent or not.
+// Makes the kernel drop a connection within a minute after the other end stops responding, whether or not
+// data is waiting to be sent. Also disables Nagle's algorithm.
 void find_dead_clients(int socket) {
   const auto set = [socket](int level, int name, int value) {
     (void)setsockopt(socket, level, name, &value, sizeof value);
@@ -57,7 +60,7 @@ void find_dead_clients(int socket) {
   set(IPPROTO_TCP, TCP_NODELAY, 1);
 }
 
-// As many as the limit of open files leaves, and says so where that is few.
+// Lowers `wanted` to the number of connections that RLIMIT_NOFILE allows, and warns if that limit is low.
 std::size_t max_connections(std::size_t wanted) {
   rlimit files{};
   if (getrlimit(RLIMIT_NOFILE, &files) != 0 || files.rlim_cur == RLIM_INFINITY) {
@@ -106,18 +109,20 @@ struct Doorway::State {
   std::vector<char> scratch = std::vector<char>(kScratchBytes);
   ConnectionHome home;
   const Encryption encryption;
-  std::shared_ptr<TlsGate> gate;                                // none: all is in clear
-  std::optional<HttpsRedirect> redirect;                        // only for clients' ports with TLS
-  std::vector<std::shared_ptr<service::AnswerBudget>> budgets;  // streams may still use an earlier one
+  std::shared_ptr<TlsGate> gate;          // Null if TLS is not configured.
+  std::optional<HttpsRedirect> redirect;  // Set only for client ports with TLS.
+  // Replaced budgets are kept alive here, because open streams may still refer to them.
+  std::vector<std::shared_ptr<service::AnswerBudget>> budgets;
   std::map<std::uint64_t, std::shared_ptr<ClientConnection>> connections;
   std::uint64_t next_id = 1;
   std::size_t connection_limit = 0;
-  // That may still read why. Their timers may outlive the doorway.
+  // The number of rejected peers whose sockets are still open so that they can read the reason. The counter
+  // is shared with timers that may outlive the Listener.
   std::shared_ptr<std::size_t> refused_nodes = std::make_shared<std::size_t>(0);
   bool is_closed = false;
   Clock::time_point accept_again_at = Clock::time_point::max();
   Clock::time_point complain_at;
-  std::function<void()> all_gone;  // told when the last connection has gone
+  std::function<void()> all_gone;  // Called when the last connection has closed.
 };
 
 Doorway::State::State(Loop& the_loop, RequestHandler& handler, Options options)
@@ -183,14 +188,15 @@ void Doorway::State::accept_all(Port& port) {
 void Doorway::State::admit(int socket, bool is_operator) {
   Accepted accepted{
       .id = next_id, .socket = std::make_unique<Socket>(loop, socket), .is_operator = is_operator};
-  const std::size_t others = is_operator ? 0 : connections.size();  // an operator comes in however full it is
+  // An operator is exempt from the connection limit.
+  const std::size_t others = is_operator ? 0 : connections.size();
   if (others >= connection_limit + home.limits.max_refused_connections) {
-    return;  // those that linger over their refusal take files, too
+    return;  // Close without a response, because rejected connections that linger use descriptors too.
   }
   find_dead_clients(socket);
   const auto id = next_id++;
   if (gate && !is_operator) {
-    if (others < connection_limit) {  // to say why not would take a handshake
+    if (others < connection_limit) {  // Over the limit, just close. Sending an error would cost a handshake.
       connections.emplace(id, gate->admit(std::move(accepted)));
     }
   } else if (others < connection_limit) {
@@ -216,6 +222,8 @@ void Doorway::State::refuse_http(Accepted accepted, unsigned status, const base:
   connection->start_refused(std::move(response));
 }
 
+// On the peer port, a connection with a client certificate is a peer. A connection without one may only
+// redeem a join token.
 void Doorway::State::on_secured(Accepted accepted) {
   const auto id = accepted.id;
   if (!on_node) {
@@ -249,8 +257,9 @@ void Doorway::State::log_plaintext_client(const std::string& host) const {
   gate->tell_refused(host, "it does not speak TLS");
 }
 
-// A client that went away again is no trouble. Without files, memory or buffers the waiting connections stay
-// where they are, and are looked at again a little later: they would be told of without end.
+// Errors that affect only one connection, such as a client that has already left, are ignored. If
+// descriptors, memory or buffers have run out, accepting pauses briefly. Otherwise the pending connections
+// would keep the listening socket readable, and the loop would spin.
 void Doorway::State::on_accept_error(int error) {
   if (error == ECONNABORTED || error == EINTR || error == EPROTO) {
     return;
@@ -285,7 +294,8 @@ void Doorway::State::hand_over(Accepted accepted, Speech speech, std::string_vie
   }
 }
 
-// It reads what it is told before the connection ends.
+// Sends `reply` to a rejected peer, and keeps the socket open for a while so that the peer can read the
+// reply.
 void Doorway::State::refuse_node(std::unique_ptr<Socket> socket, const std::string& word) {
   if (*refused_nodes >= home.limits.max_refused_connections) {
     return;
@@ -312,7 +322,8 @@ void Doorway::State::tick() {
       due.push_back(connection);
     }
   }
-  // Thousands can expire together. Those left over are still due at the next tick, which then comes early.
+  // Thousands of connections can time out together. Those that do not fit into this slice are handled at the
+  // next tick, which is then scheduled early.
   auto next = due.begin();
   for (const auto until = Clock::now() + kTickSlice; next != due.end() && Clock::now() < until; ++next) {
     (*next)->on_due(now);
@@ -396,7 +407,8 @@ void Doorway::drain(std::function<void()> all_gone) {
     port.listening.close(ignored);
   }
   state_->home.is_draining = true;
-  const auto draining = state_->connections;  // each takes itself out of the list
+  // A copy, because a closing connection removes itself from the map.
+  const auto draining = state_->connections;
   for (const auto& [id, connection] : draining) {
     connection->drain();
   }

@@ -1,6 +1,8 @@
-// Doorway: the addresses where connections come in, and all that came in there: it takes them, tells what
-// they speak by their first bytes, and ends those that take too long. Private to gateway. Owned by: whoever
-// answers there. The loop's thread alone, but for listen() before begin().
+// Listener accepts connections on a set of addresses and owns the accepted connections. It limits their
+// number, passes them through the TLS handshake, selects the protocol from their first bytes, and checks
+// their timeouts. A node has one Listener for clients and one for the peer port.
+//
+// Used only on the network thread, except that listen() may be called from another thread before start().
 #pragma once
 
 #include <chrono>
@@ -26,28 +28,31 @@ class Doorway {
   struct Options {
     GatewayLimits limits;
     std::shared_ptr<service::AnswerBudget> answers;
-    // Who comes with the greeting of a node; none: it is refused. With it, TLS is that of peers.
+    // Receives each connection that uses the peer protocol, with the bytes already read from it. If this is
+    // set, the Listener is a peer port and uses the TLS settings for peers. If not, peers are rejected.
     std::function<void(std::unique_ptr<Socket>, std::string_view first)> on_node;
-    Encryption encryption;  // of all but the admin socket
+    Encryption encryption;  // Does not apply to the admin socket.
   };
   Doorway(Loop& loop, RequestHandler& handler, Options options);
   ~Doorway();
   Doorway(const Doorway&) = delete;
   Doorway& operator=(const Doorway&) = delete;
 
-  // The port, which the system chooses where 0 is wanted. The error says why it cannot listen.
+  // Binds `address` and returns the port, which the system chooses if the requested port is 0.
   [[nodiscard]] std::expected<std::uint16_t, std::string> listen(const base::Address& address);
-  // Connections are taken from now on.
+  // Starts accepting connections.
   void begin();
 
-  // `listening`: a socket for operators alone, taken over.
+  // Takes ownership of the listening socket `listening`, and treats its connections as an operator's.
   void open_admin(int listening);
   void close_admin();
 
+  // Replaces the budget that limits the memory of unread responses.
   void use_budget(std::shared_ptr<service::AnswerBudget> answers);
   [[nodiscard]] HttpCounts counts() const;
 
-  // Takes no more, lets what is being answered end, and calls then; at once, if there is nothing.
+  // Stops accepting connections and requests, and lets the requests in progress finish. Calls `on_drained`
+  // when the last connection has closed, or immediately if there are no connections.
   void drain(std::function<void()> all_gone);
   void close_all();
 

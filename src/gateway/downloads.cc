@@ -12,7 +12,7 @@
 namespace parley::gateway {
 namespace {
 
-// People read it in a tab.
+// The error is plain text, because a user reads it in a browser tab.
 Response no_file(const base::Error& error) {
   Response response{.status = http_status(error.code), .body = error.message + "\n"};
   response.add("Content-Type", "text/plain; charset=utf-8");
@@ -20,7 +20,7 @@ Response no_file(const base::Error& error) {
   return response;
 }
 
-// Owned by: its call under way, and its stream.
+// One download. It is kept alive by its pending service call and by its response stream.
 class Download : public std::enable_shared_from_this<Download> {
  public:
   struct Asked {
@@ -58,7 +58,7 @@ class Download : public std::enable_shared_from_this<Download> {
 
   void on_error(Exchange& exchange, const base::Error& error) {
     if (error.code == base::Code::unavailable && !std::exchange(is_stale_, true)) {
-      outbox_ ? ask_chunk() : ask_file();  // without a majority, what is here can still be read
+      outbox_ ? ask_chunk() : ask_file();  // Retry as a stale read, which works without a majority.
     } else if (outbox_) {
       outbox_->finish(error);
     } else {
@@ -86,7 +86,9 @@ class Download : public std::enable_shared_from_this<Download> {
   }
 
   void on_chunk(Exchanged exchange, v1::ReadFileResponse& answer) {
-    if (!outbox_) {  // only now: a file that is out of reach gets its status
+    // The response starts only after the first chunk was read, so that an unavailable file still gets an HTTP
+    // error status.
+    if (!outbox_) {
       begin_stream(exchange);
     }
     std::string& data = *answer.mutable_data();
@@ -103,6 +105,7 @@ class Download : public std::enable_shared_from_this<Download> {
   void begin_stream(Exchanged exchange) {
     outbox_ = open_outbox(exchange, loop_, 1, base::kChunkBytes);
     outbox_->use_budget(service_.answers());
+    // The connection calls this when it takes a chunk from the outbox, which is the time to read the next.
     const auto on_taken = [self = shared_from_this()](const std::string& data) {
       if (self->left_bytes_ > 0) {
         self->ask_chunk();

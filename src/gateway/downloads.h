@@ -1,5 +1,6 @@
-// Downloads: answers a GET of a file by the calls that any client could make, one chunk ahead of the reader.
-// Private to gateway. Owned by: the router. The gateway's thread alone.
+// Downloads serves GET and HEAD requests for uploaded files. It calls the public methods GetFile and ReadFile
+// with the client's credentials, and reads at most one chunk ahead of the client. Used only on the network
+// thread.
 #pragma once
 
 #include <memory>

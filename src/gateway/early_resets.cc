@@ -27,7 +27,7 @@ void EarlyResets::leave_out(std::string_view bytes, const std::function<void(std
     joined = std::exchange(held_, {});
     bytes = joined.append(bytes);
   }
-  std::size_t begin = 0;  // of what was not taken yet
+  std::size_t begin = 0;  // Offset of the first byte that has not been emitted yet.
   std::size_t at = std::min(coming_bytes_, bytes.size());
   coming_bytes_ -= at;
   while (bytes.size() - at >= kHeadOfFrameBytes) {

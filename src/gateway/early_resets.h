@@ -1,7 +1,7 @@
-// EarlyResets: leaves out of what a client says over HTTP/2 each reset of a stream that it never began.
-// gRPC's core sends one for a call that is cancelled before it has left, and RFC 9113 (6.4) has the whole
-// connection end over it, with all that others do on it. The connection disables the filter for other
-// clients. Private to gateway. Owned by: a connection. The gateway's thread alone.
+// IdleStreamResetFilter removes from a client's HTTP/2 input every RST_STREAM frame for a stream that the
+// client never opened. gRPC's core library sends such a frame when a call is cancelled before its headers
+// were sent. RFC 9113 (section 6.4) makes that a connection error, which would end all other calls on the
+// connection. The connection disables the filter for other clients. Used only on the network thread.
 #pragma once
 
 #include <cstddef>
@@ -14,15 +14,16 @@ namespace parley::gateway {
 
 class EarlyResets {
  public:
-  // `take` gets the rest, in order; the beginning of a frame may wait for what comes next.
+  // Passes `bytes` to `emit` in order, without the filtered frames. The start of an incomplete frame may be
+  // held back until the next call.
   void leave_out(std::string_view bytes, const std::function<void(std::string_view)>& take);
-  // Passes all further frames through. `take` may call this.
+  // Passes all further frames through. `emit` may call this.
   void disable() { is_enabled_ = false; }
 
  private:
-  std::string held_;                 // less than is needed to tell
-  std::size_t coming_bytes_ = 24;    // of the frame, or at first of the greeting, that was begun
-  std::uint32_t newest_stream_ = 0;  // that the client has begun
+  std::string held_;                 // The start of a frame that is still too short to classify.
+  std::size_t coming_bytes_ = 24;    // The rest of the current frame, or initially the 24-byte preface.
+  std::uint32_t newest_stream_ = 0;  // The highest stream id that the client has opened.
   bool is_enabled_ = true;
 };
 

@@ -1,4 +1,4 @@
-// The page's files, as they lie in the program. Private to gateway. Owned by: nobody, constants. Any thread.
+// The web app's files, which the build embeds in the program as constants.
 #pragma once
 
 #include <span>
@@ -7,15 +7,16 @@
 namespace parley::gateway {
 
 struct EmbeddedFile {
-  std::string_view path;  // "/", "/sw.js", "/assets/page-HASH.js"
+  std::string_view path;  // For example "/", "/sw.js" or "/assets/page-HASH.js".
   std::string_view content_type;
-  std::string_view etag;  // of the content, without quotes
-  std::string_view identity;
-  std::string_view brotli;  // empty: it is not smaller
+  std::string_view etag;      // A hash of the content, without quotes.
+  std::string_view identity;  // The uncompressed content.
+  // The compressed forms. Each is empty if compression does not make the file smaller.
+  std::string_view brotli;
   std::string_view gzip;
 };
 
-// Made by the build from the folder that Vite wrote.
+// cmake/embed_page.mjs generates the definition from Vite's output folder.
 [[nodiscard]] std::span<const EmbeddedFile> embedded_page();
 
 }  // namespace parley::gateway

@@ -1,4 +1,4 @@
-// Encryption: whether a node's ports speak TLS. Owned by: nobody, a value. Any thread.
+// Encryption describes whether a node's ports use TLS, and whether they still accept plaintext.
 #pragma once
 
 #include <memory>
@@ -8,8 +8,8 @@
 namespace parley::gateway {
 
 struct Encryption {
-  std::shared_ptr<const tls::Keyring> keyring;  // none: all is in clear
-  bool takes_clear_too = false;                 // while a cluster moves to TLS
+  std::shared_ptr<const tls::Keyring> keyring;  // Null if TLS is not configured.
+  bool takes_clear_too = false;                 // True while a cluster migrates to TLS.
 
   [[nodiscard]] bool is_demanded() const { return keyring && !takes_clear_too; }
 };

@@ -7,7 +7,7 @@ namespace parley::gateway {
 namespace {
 
 constexpr std::size_t kCachedChunks = 32;
-constexpr std::size_t kLargestCachedMessageBytes = 64UL * 1024;  // only pieces of a backup are larger
+constexpr std::size_t kLargestCachedMessageBytes = 64UL * 1024;  // Only pieces of a backup are larger.
 
 struct ChargedChunk {
   SharedBytes chunk;

@@ -1,6 +1,6 @@
-// EventEncoder turns the responses of streams into chunks for the wire. It runs on the thread that feeds the
-// stream, not on the network thread. That thread passes one event to all its watchers before the next event,
-// so a small cache is enough to encode each view of an event once and to share the bytes. Thread-safe.
+// EventEncoder encodes the messages of response streams as HTTP chunks. It runs on the thread that feeds the
+// stream, not on the network thread. The feeding thread passes one event to all its watchers before the next
+// event, so a small cache is enough to encode each distinct message once and to share the bytes. Thread-safe.
 #pragma once
 
 #include <cstddef>
@@ -18,7 +18,7 @@ namespace parley::gateway {
 
 class EventEncoder {
  public:
-  // The chunk is charged to `budget` (if given) once, for as long as any stream holds the chunk.
+  // If `budget` is not null, the encoded bytes are charged to it once, for as long as any stream holds them.
   [[nodiscard]] SharedBytes encode(const Callee& callee, Codec codec, std::string message,
                                    service::AnswerBudget* budget);
 
@@ -28,13 +28,13 @@ class EventEncoder {
     Codec codec = Codec::json;
     std::string message;
     SharedBytes chunk;
-    std::weak_ptr<const std::string> charged;  // `chunk` with its charge, while streams hold it
+    std::weak_ptr<const std::string> charged;  // `chunk` with its budget charge, while any stream holds it.
   };
 
   [[nodiscard]] static SharedBytes share(Entry& entry, service::AnswerBudget* budget);
 
   std::mutex mutex_;
-  std::list<Entry> cache_;  // most recently used first
+  std::list<Entry> cache_;  // Most recently used first.
 };
 
 }  // namespace parley::gateway

@@ -71,7 +71,7 @@ class FairQueue {
 
   struct Client {
     std::list<Job> jobs;
-    std::chrono::nanoseconds virtual_time{0};  // when its next job is due
+    std::chrono::nanoseconds virtual_time{0};  // The virtual time at which the client's next job is due.
   };
   // The virtual time, a ticket that orders equal times by arrival, and the client.
   using Ready = std::tuple<std::chrono::nanoseconds, std::uint64_t, ClientId>;
@@ -86,8 +86,8 @@ class FairQueue {
   std::unordered_map<ClientId, Client> clients_;
   std::priority_queue<Ready, std::vector<Ready>, std::greater<>> ready_;
   ClientId running_;
-  // The time that a client would have used if it had always had a job. An idle client cannot fall behind
-  // this, and so cannot save up a claim.
+  // The time that a client would have used if it had always had a job. A client that returns from idleness
+  // starts no earlier than this, so it cannot save up credit.
   std::chrono::nanoseconds virtual_time_{0};
   std::uint64_t next_ticket_ = 0;
   std::size_t sweep_at_size_ = kSmallestSweepSize;

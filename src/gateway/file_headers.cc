@@ -51,7 +51,8 @@ std::string standard_type(std::string_view type) {
 
 bool is_played(std::string_view type) { return std::ranges::find(kPlayedTypes, type) != kPlayedTypes.end(); }
 
-// Empty: it can only be saved.
+// Returns the Content-Type with which a browser may safely display the file inline. Returns an empty string
+// if the file may only be saved.
 std::string shown_type(const std::string& type) {
   if (chat::is_picture(type) || type == "image/bmp" || is_played(type) || type == "application/pdf") {
     return type;
@@ -61,7 +62,7 @@ std::string shown_type(const std::string& type) {
   return is_text ? "text/plain; charset=utf-8" : "";
 }
 
-// For clients that know no RFC 8187.
+// Returns the fallback file name for clients that do not support RFC 8187.
 std::string ascii_name(std::string name) {
   std::ranges::replace_if(
       name, [](char c) { return c < ' ' || c > '~' || c == '"' || c == '\\' || c == '%'; }, '_');
@@ -74,7 +75,8 @@ std::optional<std::uint64_t> whole_number(std::string_view text) {
   return error == std::errc() && end == text.end() ? std::optional(number) : std::nullopt;
 }
 
-// Its beginning and its end. Nothing: not one range of bytes, so the whole is sent.
+// Parses a Range header into the half-open interval [begin, end). Returns nullopt unless the header is one
+// valid byte range of a non-empty file. The caller then sends the whole file.
 std::optional<std::pair<std::uint64_t, std::uint64_t>> range_in(std::string_view header,
                                                                 std::uint64_t size_bytes) {
   constexpr std::string_view kUnit = "bytes=";
@@ -109,7 +111,8 @@ bool lists_tag(std::string_view list, std::string_view tag) {
   return std::ranges::find(tags, tag) != tags.end();
 }
 
-// The status that replaces the file when a condition is false, in the order of RFC 9110, section 13.2.2.
+// Returns the status to send instead of the file if a precondition fails. The order of the checks is that of
+// RFC 9110, section 13.2.2.
 std::optional<unsigned> failed_precondition(const FileAsked& asked, const std::string& tag) {
   if (const auto& list = asked.if_match; list && *list != "*" && !lists_tag(*list, tag)) {
     return 412;
@@ -148,13 +151,14 @@ FileHead file_head(const FileAsked& asked, const chat::FileLabel& file) {
   head.add("Content-Disposition",
            fmt::format("{}; filename=\"{}\"; filename*=UTF-8''{}", is_shown ? "inline" : "attachment",
                        ascii_name(file.name), base::percent_encoded(file.name)));
-  // The browser's player fetches the file once more, which it may not from no origin.
+  // Audio and video need allow-same-origin. The browser's player fetches the file a second time, which the
+  // opaque origin of a plain sandbox would not permit.
   head.add(kContentSecurityPolicy, fmt::format("sandbox{}; default-src 'none'; img-src 'self'; media-src "
                                                "'self'; style-src 'unsafe-inline'; frame-ancestors 'none'",
                                                is_played(type) ? " allow-same-origin" : ""));
   head.add("Cache-Control", "private, no-store");
   head.add("Accept-Ranges", "bytes");
-  const std::string tag = fmt::format("\"{}\"", asked.id.value());  // a file never changes
+  const std::string tag = fmt::format("\"{}\"", asked.id.value());  // A file never changes.
   head.add("ETag", tag);
   if (const auto status = failed_precondition(asked, tag)) {
     head.status = *status;

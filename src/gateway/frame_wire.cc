@@ -11,20 +11,20 @@
 namespace parley::gateway {
 namespace {
 
-constexpr std::size_t kFrameHeadBytes = 5;         // the length of the content in four, the kind
-constexpr std::size_t kMuchBytes = 1024UL * 1024;  // beyond which more is to wait
+constexpr std::size_t kFrameHeadBytes = 5;         // Four bytes of content length and one byte for the kind.
+constexpr std::size_t kMuchBytes = 1024UL * 1024;  // Unsent bytes at which the wire reports that it is full.
 constexpr std::size_t kMaxRefusalBytes = 2'000;
 constexpr std::size_t kMaxHelloBytes = 64UL * 1024;
-constexpr std::size_t kFewBytes = 10;                  // questions and answers alone
-constexpr std::chrono::milliseconds kLastWord{2'000};  // for the other end to read it
+constexpr std::size_t kFewBytes = 10;                  // The size of one ping and one pong.
+constexpr std::chrono::milliseconds kLastWord{2'000};  // Time for the other end to read a refusal.
 
-// What a frame is.
+// The kinds of frames.
 constexpr std::uint8_t kMessages = 0;
-constexpr std::uint8_t kRefusal = 1;   // its reason, and the end
-constexpr std::uint8_t kQuestion = 2;  // whether the other end lives
+constexpr std::uint8_t kRefusal = 1;   // Carries the reason for a rejection, and ends the connection.
+constexpr std::uint8_t kQuestion = 2;  // Asks the other end for a pong.
 constexpr std::uint8_t kAnswer = 3;
-constexpr std::uint8_t kNotForNodes = 4;  // clients are served here
-constexpr std::uint8_t kOnlyTls = 5;
+constexpr std::uint8_t kNotForNodes = 4;  // The dialled address is a client port, not a peer port.
+constexpr std::uint8_t kOnlyTls = 5;      // The dialled port requires TLS.
 
 constexpr std::string_view kOnlyTlsReason = "it speaks only TLS, for which this node needs --tls";
 
@@ -34,7 +34,7 @@ void append_frame(std::string& out, std::uint8_t kind, std::string_view content)
   out.append(content);
 }
 
-// HTTP/2 begins with a frame of settings: its type is the fourth byte.
+// An HTTP/2 server begins with a SETTINGS frame. The fourth byte of a frame is its type, and SETTINGS is 4.
 bool is_http2_settings(std::string_view bytes) { return bytes.size() >= 4 && bytes[0] == 0 && bytes[3] == 4; }
 
 }  // namespace
@@ -59,7 +59,7 @@ void FrameWire::start(std::string_view first) {
   wait_readable();
 }
 
-// ---- out ----
+// ---- Sending ----
 
 void FrameWire::put(std::uint8_t kind, std::string_view content) {
   append_frame(out_, kind, content);
@@ -138,7 +138,7 @@ void FrameWire::flush() {
   }
 }
 
-// ---- in ----
+// ---- Receiving ----
 
 void FrameWire::wait_readable() {
   if (socket_) {
@@ -166,7 +166,7 @@ void FrameWire::on_readable() {
 }
 
 void FrameWire::take_bytes(std::string_view bytes) {
-  const auto self = shared_from_this();  // its owner may let it go
+  const auto self = shared_from_this();  // The owner may release this wire during a callback.
   const bool is_rest = !in_.empty();
   if (is_rest) {
     in_.append(bytes);
@@ -193,7 +193,7 @@ void FrameWire::take_bytes(std::string_view bytes) {
   if (!is_rest) {
     in_.assign(bytes.substr(taken_bytes));
   } else if (taken_bytes == in_.size()) {
-    in_ = std::string();  // it may have been large
+    in_ = std::string();  // The buffer may have grown large.
   } else {
     in_.erase(0, taken_bytes);
   }
@@ -206,7 +206,7 @@ std::optional<std::size_t> FrameWire::take_greeting(std::string_view bytes) {
     return is_greeted_ ? size_bytes : 0;
   }
   if (bytes.size() < 4) {
-    return 0;  // too few to tell who it is
+    return 0;  // Too few bytes to identify the other protocol.
   }
   end({.is_slip = bytes.starts_with("HTTP/"), .is_older = is_http2_settings(bytes)});
   return std::nullopt;
@@ -218,7 +218,7 @@ std::size_t FrameWire::take_frame(std::string_view bytes) {
   }
   const std::size_t size_bytes = base::read_le<std::uint32_t>(bytes, 0);
   if (size_bytes > (is_trusted_ ? node::kMaxFrame_bytes : kMaxHelloBytes)) {
-    end({});  // no node says so much at once
+    end({});  // A well-behaved peer never sends a frame this large.
     return 0;
   }
   if (bytes.size() < kFrameHeadBytes + size_bytes) {
@@ -244,12 +244,12 @@ std::size_t FrameWire::take_frame(std::string_view bytes) {
       put(kAnswer, {});
       break;
     default:
-      break;  // kAnswer, or what a later release says
+      break;  // A pong needs no action. Kinds that a later release adds are ignored.
   }
   return kFrameHeadBytes + size_bytes;
 }
 
-// ---- time and end ----
+// ---- Keepalive and closing ----
 
 void FrameWire::look_at_time() {
   if (!socket_) {
@@ -263,7 +263,9 @@ void FrameWire::look_at_time() {
   if (is_greeted_ && verdict == Silence::Verdict::ask) {
     put(kQuestion, {});
   } else if (std::exchange(has_come_much_, false)) {
-    put(kAnswer, {});  // unasked: a question might lie behind much that is on its way here
+    // Send an unsolicited pong while data is arriving. The peer's ping may be queued behind a large backlog,
+    // and the peer would time out before this end reads the ping.
+    put(kAnswer, {});
   }
   loop_.post_after(silence_.interval(), [weak = weak_from_this()] {
     if (const auto self = weak.lock()) {
@@ -283,7 +285,7 @@ void FrameWire::end(const WireEnd& end) {
 std::string only_over_tls() {
   std::string bytes(kNodeGreeting);
   append_frame(bytes, kOnlyTls, {});
-  append_frame(bytes, kRefusal, kOnlyTlsReason);  // for a release that does not know the first
+  append_frame(bytes, kRefusal, kOnlyTlsReason);  // For releases that do not know kTlsRequiredFrame.
   return bytes;
 }
 

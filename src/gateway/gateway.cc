@@ -14,8 +14,10 @@
 namespace parley::gateway {
 namespace {
 
-constexpr auto kHealthPeriod = std::chrono::milliseconds(250);  // at most so late watchers of health hear
-constexpr std::size_t kEarlyAnswerBytes = 16UL * 1024 * 1024;   // before it serves
+// The longest delay before gRPC health watchers are notified of a change.
+constexpr auto kHealthPeriod = std::chrono::milliseconds(250);
+// The budget for unread responses until serve() installs the service's budget.
+constexpr std::size_t kEarlyAnswerBytes = 16UL * 1024 * 1024;
 
 }  // namespace
 
@@ -146,7 +148,7 @@ void Gateway::stop(std::chrono::milliseconds grace) {
   if (state_->owns_loop) {
     state_->loop->stop();
   } else {
-    state_->loop->run([] {});  // what was ready then
+    state_->loop->run([] {});  // Wait for the handlers that were already queued on the shared loop.
   }
 }
 

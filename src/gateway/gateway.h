@@ -1,6 +1,9 @@
-// Gateway: all that clients and browsers say to a node, on one thread of its own (docs/api.md): gRPC,
-// Connect, the page, health and metrics, over HTTP/1.1 and HTTP/2, the same on every address. Owned by: the
-// program; destroyed before the service. One thread calls listen, serve and stop.
+// Gateway is the node's server for clients and browsers (docs/api.md). It serves the API (gRPC, gRPC-Web and
+// Connect), the web app, file downloads, health checks and metrics over HTTP/1.1 and HTTP/2. Every address
+// offers the same services.
+//
+// Connections are handled on the network thread. One other thread calls listen(), serve() and stop(). The
+// gateway must be destroyed before the service.
 #pragma once
 
 #include <chrono>
@@ -26,18 +29,19 @@ class Loop;
 class Metrics;
 
 struct GatewayOptions {
-  base::Address listen;                  // port 0: choose one
-  std::optional<base::Address> clients;  // a second one, told to programs
-  base::WebAddress advertise;            // as browsers reach it; empty host: as `listen`
-  std::vector<base::IpNetwork> proxies;  // believed about whom they bring
+  base::Address listen;                  // With port 0, the system chooses the port.
+  std::optional<base::Address> clients;  // An optional second address, advertised to API clients.
+  base::WebAddress advertise;  // The address that browsers use. An empty host means the same as `listen`.
+  std::vector<base::IpNetwork> proxies;  // Proxies whose X-Forwarded-For header is trusted.
   GatewayLimits limits;
   Encryption encryption;
 };
 
 class Gateway {
  public:
-  // Takes the addresses. Until serve() health says that nothing is served, and what else comes waits. The
-  // error says why it cannot listen. `loop`: runs, and outlives the gateway; none: one of its own.
+  // Binds the addresses and starts accepting connections. Until serve() is called, health checks report that
+  // the node is not ready, and all other requests wait. `loop` must be running and must outlive the gateway.
+  // If `loop` is null, the gateway creates its own. The error says why binding failed.
   [[nodiscard]] static std::expected<std::unique_ptr<Gateway>, std::string> listen(
       GatewayOptions options, std::shared_ptr<Loop> loop = nullptr);
   ~Gateway();
@@ -47,17 +51,18 @@ class Gateway {
   [[nodiscard]] std::uint16_t port() const;
   [[nodiscard]] std::uint16_t client_port() const;
 
-  // Once. All must outlive stop().
+  // Starts serving the API. Must be called only once. The arguments must stay valid until stop() returns.
   void serve(service::Service& service, const node::ChatNode& node, Metrics& metrics);
 
-  // `listening`: a socket that only an operator of this node can open, taken over: what comes there is admin
-  // (service::CallContext). Any thread, before stop().
+  // Takes ownership of `listening`, a socket that only this node's operator can connect to. Calls that arrive
+  // on it have operator rights (see service::CallContext). May be called before stop() from any thread except
+  // the network thread.
   void open_admin(int listening);
-  // Takes no more there; connections that are open go on.
+  // Stops accepting connections on the admin socket. Open connections stay open.
   void close_admin();
 
-  // Takes no new connections and no further requests; what is being answered gets `grace`. No call to the
-  // service is running or will come once it has returned.
+  // Stops accepting connections and requests, and gives the requests in progress `grace` to finish. After
+  // this returns, no call into the service is running or will start.
   void stop(std::chrono::milliseconds grace);
 
   struct State;

@@ -13,7 +13,7 @@ namespace {
 
 constexpr std::uint8_t kTrailers = 0x80;
 
-// As gRPC wants text in a header.
+// Encodes text for the grpc-message trailer, in which gRPC allows only printable ASCII.
 std::string percent_encoded(std::string_view text) {
   std::string encoded;
   encoded.reserve(text.size());
@@ -78,7 +78,7 @@ std::optional<std::chrono::nanoseconds> grpc_timeout(std::string_view text) {
   }
   switch (text.back()) {
     case 'H':
-      return std::chrono::hours(std::min<std::int64_t>(count, 24));  // none lasts so long
+      return std::chrono::hours(std::min<std::int64_t>(count, 24));  // Capped at one day to avoid overflow.
     case 'M':
       return std::chrono::minutes(std::min<std::int64_t>(count, 24 * 60));
     case 'S':

@@ -1,5 +1,5 @@
-// gRPC, over HTTP/2, and gRPC-Web, over either: how a call ends, and its headers. Knows no connection.
-// Private to gateway. Owned by: nobody. Any thread.
+// Status trailers and request headers of gRPC (HTTP/2 only) and gRPC-Web (HTTP/1.1 or HTTP/2). These
+// functions do no I/O.
 #pragma once
 
 #include <chrono>
@@ -13,20 +13,21 @@
 
 namespace parley::gateway {
 
-// grpc-status and what belongs to it. A code of ok: it was done.
+// Returns the trailers that end a call: grpc-status and, unless the code is ok, the message and details.
 [[nodiscard]] Fields grpc_status(const base::Error& error);
 [[nodiscard]] Fields grpc_done();
 
-// Their place in gRPC-Web: the last envelope of the body.
+// Encodes `trailers` as the last envelope of the body, which is where gRPC-Web carries them.
 [[nodiscard]] std::string grpc_web_trailers(const Fields& trailers);
 
-// Returns the deadline.
+// Validates the grpc-timeout header. Returns the deadline, or nullopt if the client set none.
 [[nodiscard]] base::Result<std::optional<node::Deadline>> check_grpc_headers(const Request& request);
 
-// Text of grpc-message.
+// Decodes the value of a grpc-message trailer.
 [[nodiscard]] std::string percent_decoded(std::string_view text);
 
-// "250m": a number of at most eight digits, and its unit. Nothing: it is none.
+// Parses a grpc-timeout value such as "250m": at most eight digits and a unit. Returns nullopt if the text is
+// malformed.
 [[nodiscard]] std::optional<std::chrono::nanoseconds> grpc_timeout(std::string_view text);
 
 }  // namespace parley::gateway

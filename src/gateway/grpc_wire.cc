@@ -16,7 +16,8 @@ namespace parley::gateway {
 
 namespace {
 
-constexpr std::size_t kMaxFirstBytes = 64UL * 1024;  // before the other end has said who it is
+// The size limit for a frame until the peer's Hello has been accepted.
+constexpr std::size_t kMaxFirstBytes = 64UL * 1024;
 
 }  // namespace
 
@@ -39,7 +40,7 @@ void AcceptedGrpcWire::on_end() {
   }
 }
 
-void AcceptedGrpcWire::on_refused(const base::Error& /*why*/) { on_end(); }
+void AcceptedGrpcWire::on_refused(const base::Error& /*reason*/) { on_end(); }
 
 std::size_t AcceptedGrpcWire::max_message_bytes() const {
   return is_trusted_ ? node::kMaxFrame_bytes : kMaxFirstBytes;
@@ -49,6 +50,7 @@ namespace {
 
 constexpr std::int32_t kWindowBytes = 8 * 1024 * 1024;
 constexpr std::size_t kMostWaitingBytes = 1024UL * 1024;
+// Values of the grpc-status trailer.
 constexpr std::string_view kFailedPrecondition = "9";
 constexpr std::string_view kUnimplemented = "12";
 
@@ -66,7 +68,7 @@ class DialledGrpcWire final : public PeerWire, public std::enable_shared_from_th
   void send(std::string frame) override;
   [[nodiscard]] bool is_full() const override { return waiting_bytes_ >= kMostWaitingBytes; }
   void trust() override {}
-  void refuse(const std::string& /*why*/) override { close(); }  // a dialler has no such word
+  void refuse(const std::string& /*reason*/) override { close(); }  // A gRPC client cannot send a status.
   void close() override;
 
  private:
@@ -81,28 +83,29 @@ class DialledGrpcWire final : public PeerWire, public std::enable_shared_from_th
   void look_at_time();
   void on_header(std::string_view name, std::string_view value);
   void on_data(std::string_view bytes);
+  // nghttp2's data source callback. Copies queued frames into `into`, or defers the stream if there are none.
   [[nodiscard]] ssize_t give(std::span<char> into);
   void end(const WireEnd& end);
 
   Loop& loop_;
-  std::unique_ptr<Socket> socket_;  // none: closed
+  std::unique_ptr<Socket> socket_;  // Null once closed.
   const std::span<char> scratch_;
   Silence silence_;
-  Owner* owner_;  // none: it hears nothing more
+  Owner* owner_;  // Null once the owner must receive no more callbacks.
   std::unique_ptr<nghttp2_session, EndSession> session_;
   std::int32_t stream_ = 0;
   Outgoing frames_;
-  std::size_t waiting_bytes_ = 0;  // of these
-  std::string framed_;             // by nghttp2; a part of it may be written
+  std::size_t waiting_bytes_ = 0;  // The total size of `frames_`.
+  std::string framed_;             // Output of nghttp2. The first `written_bytes_` have been written.
   std::size_t written_bytes_ = 0;
   std::string in_;
-  std::string status_;  // how gRPC says that it ended
+  std::string status_;  // The grpc-status trailer, once received.
   std::string message_;
   bool is_touched_ = false;
   bool is_blocked_ = false;
   bool is_deferred_ = false;
   bool was_full_ = false;
-  bool is_over_ = false;  // the other end has said its last word
+  bool is_over_ = false;  // True once the HTTP/2 stream has closed.
 };
 
 void DialledGrpcWire::start(const std::string& host) {

@@ -1,6 +1,7 @@
-// Frames in a stream of gRPC, as nodes of the release before speak them, so that a cluster can be upgraded
-// node by node: one that such a node has dialled, and one to such a node. Private to gateway. Owned by:
-// whoever speaks on it. The loop's thread alone.
+// The peer protocol of releases 0.1.1 and 0.1.2, which carried peer frames in a gRPC stream. It is kept so
+// that a cluster on those releases can be upgraded one node at a time. InboundGrpcWire serves a stream that
+// such a node has opened, and open_grpc_wire() opens a stream to such a node. Used only on the network
+// thread.
 #pragma once
 
 #include <memory>
@@ -19,7 +20,8 @@ namespace parley::gateway {
 
 inline constexpr std::string_view kPeerStreamPath = "/parley.internal.v1.PeerService/Stream";
 
-// It came to this node's HTTP/2 server, which owns it as well.
+// A gRPC stream that an old node has opened to this node's HTTP/2 server. The HTTP/2 stream and the wire's
+// owner share ownership of this object.
 class AcceptedGrpcWire final : public PeerWire, public Listener {
  public:
   explicit AcceptedGrpcWire(std::shared_ptr<service::Outbox> out) : out_(std::move(out)) {}
@@ -28,12 +30,12 @@ class AcceptedGrpcWire final : public PeerWire, public Listener {
 
   // PeerWire
   void send(std::string frame) override { (void)out_->send(std::move(frame)); }
-  [[nodiscard]] bool is_full() const override { return false; }  // hellos alone are sent here
+  [[nodiscard]] bool is_full() const override { return false; }  // Only Hellos are sent on this wire.
   void trust() override { is_trusted_ = true; }
   void refuse(const std::string& why) override;
   void close() override;
 
-  // Listener
+  // MessageReceiver
   void on_message(std::string_view message) override;
   void on_end() override;
   void on_refused(const base::Error& why) override;
@@ -47,7 +49,8 @@ class AcceptedGrpcWire final : public PeerWire, public Listener {
   bool is_refused_ = false;
 };
 
-// `host`: as the other end is written. Closing or dropping it ends it.
+// Opens the peer stream on a connected socket. `host` is the peer's address as configured, and becomes the
+// :authority header. The caller ends the connection by closing the returned wire.
 [[nodiscard]] std::shared_ptr<PeerWire> dial_by_grpc(Loop& loop, std::unique_ptr<Socket> socket,
                                                      std::span<char> scratch, WirePace pace,
                                                      const std::string& host, PeerWire::Owner& owner);

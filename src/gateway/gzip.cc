@@ -1,6 +1,6 @@
 #include "gateway/gzip.h"
 
-#define ZLIB_CONST  // makes the pointer to the input const
+#define ZLIB_CONST  // Makes zlib's input pointer const.
 #include <zlib.h>
 
 #include <algorithm>
@@ -11,7 +11,7 @@
 namespace parley::gateway {
 
 std::expected<std::string, GunzipError> gunzip(std::string_view compressed, std::size_t max_bytes) {
-  constexpr int kGzipWindowBits = 16 + MAX_WBITS;  // adding 16 selects the gzip header and trailer
+  constexpr int kGzipWindowBits = 16 + MAX_WBITS;  // Adding 16 selects the gzip header and trailer.
   constexpr std::size_t kFirstBufferBytes = 4'096;
   z_stream stream{};
   base::ensure(inflateInit2(&stream, kGzipWindowBits) == Z_OK, "zlib can allocate its state");

@@ -26,7 +26,7 @@ std::string encoded(HealthCheckResponse::ServingStatus status) {
 
 }  // namespace
 
-// Destroyed when its call ends; it then hears nothing more.
+// The handle of one Watch call. It is destroyed when the call ends, and then unregisters the watcher.
 class Health::Watch : public service::StreamHandle {
  public:
   explicit Watch(Health& health) : health_(health) {}
@@ -76,7 +76,7 @@ base::Result<bool> Health::names_known_service(std::string_view request) {
   if (!parsed.ParseFromArray(request.data(), static_cast<int>(request.size()))) {
     return std::unexpected(malformed_request("The request does not parse."));
   }
-  // The empty name is the server as a whole.
+  // An empty name refers to the server as a whole.
   const std::string_view name = parsed.service();
   return name.empty() || name == kHealthService ||
          std::ranges::find(service::methods(), name, &service::MethodInfo::service) !=
@@ -106,7 +106,7 @@ std::unique_ptr<service::StreamHandle> Health::watch(const base::Result<bool>& i
     return watch;
   }
   const bool known = *is_known;
-  // A first message into an empty queue finds room; if not, nobody reads any more.
+  // The first message always fits into the empty queue, so send() fails only if the stream has ended.
   std::string first = known ? answer() : encoded(HealthCheckResponse::SERVICE_UNKNOWN);
   if (!stream->send(first) || has_ended_) {
     stream->finish(shutting_down());

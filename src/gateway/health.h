@@ -1,5 +1,5 @@
-// Health: gRPC's health protocol: whether the node is ready, as /readyz says it. Private to gateway. Owned
-// by: the gateway; outlives its connections. The gateway's thread alone.
+// GrpcHealth implements the gRPC health checking protocol (grpc.health.v1). It reports the same readiness as
+// /readyz. It must outlive the connections that carry its watches. Used only on the network thread.
 #pragma once
 
 #include <cstddef>
@@ -18,16 +18,17 @@ class Health {
  public:
   explicit Health(std::size_t max_watches) : max_watches_(max_watches) {}
 
-  // From now on the services are served whenever `is_ready` says so. It is asked until end() has returned.
+  // From now on, reports SERVING whenever `is_ready` returns true. `is_ready` may be called until shut_down()
+  // returns.
   void begin_serving(std::function<bool()> is_ready);
-  // Tells watchers what has changed. To be called now and then.
+  // Sends the current status to each watcher for which it has changed. Must be called periodically.
   void look();
-  // Nothing is served any more, and whoever watches is told so and ended.
+  // Reports NOT_SERVING from now on, sends that status to the watchers, and ends their streams.
   void end();
 
   // Parses a request, and returns whether the service that it names exists. Any thread may call this.
   [[nodiscard]] static base::Result<bool> names_known_service(std::string_view request);
-  // `is_known` is the result of names_known_service().
+  // These implement the methods Check and Watch. `is_known` is the result of names_known_service().
   [[nodiscard]] base::Result<std::string> check(const base::Result<bool>& is_known) const;
   [[nodiscard]] std::unique_ptr<service::StreamHandle> watch(const base::Result<bool>& is_known,
                                                              std::shared_ptr<service::ReplyStream> stream);
@@ -35,15 +36,15 @@ class Health {
  private:
   struct Watcher {
     std::shared_ptr<service::ReplyStream> stream;
-    bool is_known = false;  // the service that it asked about
-    std::string told;       // the last answer
+    bool is_known = false;  // True if the service that the watcher asked about exists.
+    std::string told;       // The encoded response that was sent last.
   };
   class Watch;
 
   [[nodiscard]] std::string answer() const;
 
   const std::size_t max_watches_;
-  std::function<bool()> is_ready_;  // none: nothing is served
+  std::function<bool()> is_ready_;  // Empty before begin_serving() and after shut_down().
   bool has_ended_ = false;
   std::map<const Watch*, Watcher> watchers_;
 };

@@ -69,7 +69,7 @@ std::string_view reason_phrase(unsigned status) {
 
 }  // namespace
 
-// "Sat, 21 Nov 2026 01:00:04 GMT"
+// Returns the current time in the form "Sat, 21 Nov 2026 01:00:04 GMT".
 std::string http_date() {
   const std::time_t now = std::time(nullptr);
   std::tm parts{};

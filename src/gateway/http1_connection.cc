@@ -14,11 +14,11 @@ namespace {
 
 using Clock = std::chrono::steady_clock;
 
-constexpr std::size_t kMaxPieces = 16;            // of one write
-constexpr std::size_t kMaxUnaskedBytes = 16'384;  // that a client sends while its stream runs
+constexpr std::size_t kMaxPieces = 16;            // The most buffers that one write passes to the socket.
+constexpr std::size_t kMaxUnaskedBytes = 16'384;  // Input that a client may send during a streaming response.
 constexpr std::string_view kHttp2Preface = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n";
 
-// Nothing: too few bytes to tell.
+// Returns nullopt if more bytes are needed to identify the protocol.
 std::optional<Speech> speech_of(std::string_view bytes) {
   for (const auto& [greeting, speech] :
        {std::pair(kHttp2Preface, Speech::http2), std::pair(kNodeGreeting, Speech::node)}) {
@@ -51,7 +51,8 @@ Http1Connection::Http1Connection(ConnectionHome& home, RequestHandler& handler, 
 Http1Connection::~Http1Connection() = default;
 
 void Http1Connection::start() {
-  state_ = Idle{Clock::now() + home_.limits.header_timeout};  // a new one has to say something
+  // A new connection gets the short header timeout to start a request, not the long idle timeout.
+  state_ = Idle{Clock::now() + home_.limits.header_timeout};
   wait_readable();
 }
 
@@ -120,7 +121,7 @@ void Http1Connection::on_due(Time now) {
   }
 }
 
-// ---- in ----
+// ---- Receiving ----
 
 void Http1Connection::wait_readable() {
   if (std::exchange(is_waiting_readable_, true)) {
@@ -140,7 +141,7 @@ void Http1Connection::on_readable() {
   }
   const auto got = accepted_.socket->read(home_.scratch);
   if (got.has_ended) {
-    close();  // the client has gone, or has nothing more to ask
+    close();  // The client has disconnected or has shut down its sending side.
     return;
   }
   home_.bytes_read += got.bytes;
@@ -188,7 +189,7 @@ void Http1Connection::take_bytes(std::string_view bytes) {
     return;
   }
   while (is<Idle>() && bytes.starts_with("\r\n")) {
-    bytes.remove_prefix(2);  // RFC 9112 2.2: some clients end a request with it
+    bytes.remove_prefix(2);  // Some clients send an extra CRLF after a request (RFC 9112, 2.2).
   }
   while (!bytes.empty()) {
     if (is<Idle>()) {
@@ -224,7 +225,7 @@ bool Http1Connection::look_at_header(Reading& reading) {
   if (reading.reader->take_expectation() && reading.reader->announces_body()) {
     out_.add(std::string("HTTP/1.1 100 Continue\r\n\r\n"));
     if (!write_out()) {
-      close();  // 25 bytes that do not fit: the client does not read
+      close();  // If even these 25 bytes do not fit into the socket, the client is not reading.
       return false;
     }
   }
@@ -270,7 +271,8 @@ void Http1Connection::begin_next_request() {
     wait_readable();
     return;
   }
-  // Not at once: a client may have sent thousands, each of which would be a level deeper here.
+  // Parse the next pipelined request in a new task. A client may have sent thousands, and handling them
+  // directly would recurse once for each.
   home_.loop.post_for(client_, Lane::requests, [self = shared_from_this()] {
     if (!self->is<Idle>()) {
       return;
@@ -282,11 +284,11 @@ void Http1Connection::begin_next_request() {
   });
 }
 
-// ---- out ----
+// ---- Sending ----
 
 void Http1Connection::respond(Response response) {
   if (!is<Answering>()) {
-    return;  // the client has gone
+    return;  // The client has disconnected.
   }
   state_ = Writing{Clock::now() + home_.limits.answer_timeout};
   charge_answer(response, *home_.answers);
@@ -355,7 +357,7 @@ void Http1Connection::pump() {
 }
 
 void Http1Connection::end_stream() {
-  state_ = Answering{};  // what comes next its caller says
+  state_ = Answering{};  // Destroys the stream's feed. The caller sets the next state.
   home_.streams -= 1;
 }
 
@@ -423,8 +425,8 @@ void Http1Connection::on_all_written() {
   }
 }
 
-// A connection that is closed while bytes of the client are unread is reset, and the client may lose what it
-// was just told. So only our side ends, and what still comes is thrown away for a while.
+// Closing a socket that has unread input resets the connection, and the client may then lose the last
+// response. So this method shuts down only the sending side, and further input is discarded for a while.
 void Http1Connection::linger() {
   state_ = Lingering{Clock::now() + home_.limits.linger};
   pending_ = {};

@@ -1,7 +1,10 @@
-// Http1Connection: one connection of HTTP/1.1, from its acceptance to its end (docs/architecture.md has the
-// states). It holds no buffer while it waits: bytes are read into one of the gateway's, and written at once
-// as far as the socket takes them. Private to gateway. Owned by: the gateway's list, and whatever waits for
-// its socket. The gateway's thread alone.
+// Http1Connection serves one HTTP/1.1 connection, one request at a time. docs/architecture.md shows its
+// states. Every client connection starts as an Http1Connection, which hands the socket over if the first
+// bytes belong to HTTP/2 or to the peer protocol.
+//
+// An idle connection holds no buffer. Input is read into a buffer that all connections share, and output is
+// written immediately as far as the socket accepts it. The connection is kept alive by the Listener and by
+// pending waits on its socket. Used only on the network thread.
 #pragma once
 
 #include <chrono>
@@ -32,7 +35,7 @@ class Http1Connection final : public ClientConnection,
   Http1Connection& operator=(const Http1Connection&) = delete;
 
   void start();
-  // Answers before anything was read, and closes.
+  // Sends `response` without reading a request, and then closes the connection.
   void start_refused(Response response);
 
   // ClientConnection
@@ -51,23 +54,25 @@ class Http1Connection final : public ClientConnection,
   void wake() override;
 
  private:
-  // What it is at, with what belongs to that alone: until when it may last, above all.
-  struct Idle {  // no byte of a request is there
+  // The states of the connection. Each holds the data that only this state needs, such as its deadline.
+  struct Idle {  // No byte of the next request has arrived.
     Time closed_at;
   };
-  struct Reading {  // a part of one is
+  struct Reading {  // Part of a request has arrived.
     std::unique_ptr<RequestReader> reader;
     Time refused_at;
   };
-  struct Answering {};  // it is being carried out; nothing is read
-  struct Writing {      // its answer
-    Time closed_at;     // however much the client has taken: a byte now and then buys no time
+  struct Answering {};  // The handler is processing the request. No input is read.
+  struct Writing {      // The response is being written.
+    Time closed_at;     // Progress does not extend this, so reading a byte now and then gains no time.
   };
-  struct Streaming {  // its answer goes on until somebody ends it; reading shows that the client lives
+  // A streaming response is being written. Input is still read, to notice when the client disconnects.
+  struct Streaming {
     std::unique_ptr<StreamFeed> feed;
     bool is_download;  // A download has no deadline while it makes progress.
   };
-  struct Lingering {  // the last answer is out; the client may read it before the connection ends
+  // The last response is written, and the socket stays open for a while so that the client can read it.
+  struct Lingering {
     Time closed_at;
   };
   struct Closed {};
@@ -81,24 +86,25 @@ class Http1Connection final : public ClientConnection,
     const auto* streaming = std::get_if<Streaming>(&state_);
     return streaming == nullptr ? nullptr : streaming->feed.get();
   }
-  // The client takes nothing, or not enough of what it was sent.
+  // Returns true if the client has stopped reading the response, or has not read all of it in time.
   [[nodiscard]] bool is_stuck(Time now) const;
 
   void wait_readable();
   void wait_writable();
   void on_readable();
   void on_writable();
-  // Its first bytes: true if they are, or may become, those of somebody else.
+  // Examines the connection's first bytes. Returns true if the socket was handed over to another protocol, or
+  // if more bytes are needed to decide. Returns false for HTTP/1.1.
   [[nodiscard]] bool is_for_others(std::string_view bytes);
   void take_bytes(std::string_view bytes);
-  // False: the request was refused.
+  // Both methods return false if they have rejected the request or closed the connection.
   [[nodiscard]] bool look_at_header(Reading& reading);
   [[nodiscard]] bool count_body(const Reading& reading);
   void refuse(const RequestReader::Refusal& refusal);
   void dispatch();
   void begin_next_request();
 
-  // Writes as much as the socket takes. True: all of it is out.
+  // Writes as much as the socket accepts. Returns true if all output has been written.
   [[nodiscard]] bool write_out();
   void on_all_written();
   void pump();
@@ -110,16 +116,16 @@ class Http1Connection final : public ClientConnection,
   const ClientId client_ = home_.loop.new_client_id();
   Accepted accepted_;
   State state_;
-  bool is_new_ = true;  // nothing of it was looked at yet
+  bool is_new_ = true;  // True until the first bytes have identified the protocol.
   bool is_waiting_readable_ = false;
   bool is_waiting_writable_ = false;
   bool close_after_ = false;
-  bool is_http_1_0_ = false;            // the request that is being answered
-  bool is_head_ = false;                // of the answer nothing but its head is wanted
-  std::string pending_;                 // read, but not looked at yet
-  std::size_t counted_body_bytes_ = 0;  // of this request, in the home
+  bool is_http_1_0_ = false;            // True if the current request uses HTTP/1.0.
+  bool is_head_ = false;                // True for a HEAD request, whose response has no body.
+  std::string pending_;                 // Input that has been read but not parsed yet.
+  std::size_t counted_body_bytes_ = 0;  // This request's share of the context's `incoming_body_bytes`.
   Outgoing out_;
-  std::optional<Time> stuck_at_;  // while the socket takes nothing
+  std::optional<Time> stuck_at_;  // Set only while the socket is not writable.
   SendProgress progress_;
 };
 

@@ -11,17 +11,19 @@ namespace {
 
 using Clock = std::chrono::steady_clock;
 
-constexpr std::size_t kMostFramedBytes = 64UL * 1024;  // before the socket is asked to take it
-constexpr std::size_t kKeptBytes = 16UL * 1024;        // of a buffer between two writes
+constexpr std::size_t kMostFramedBytes = 64UL * 1024;  // Output that is collected for one write.
+constexpr std::size_t kKeptBytes = 16UL * 1024;  // The largest output buffer that is kept between writes.
 // A request can be as short as ten bytes, so even one read may hold more work than fits into a task.
 constexpr std::size_t kInputPieceBytes = 256;
 constexpr std::int32_t kConnectionWindowBytes = 8 * 1024 * 1024;
-// Who cancels a thousand calls at once has a reason; who does so without end is cut off.
+// The rate limit for RST_STREAM. A client may legitimately cancel thousands of calls at once, but a client
+// that resets streams without end is disconnected.
 constexpr std::uint64_t kResetsAtOnce = 10'000;
 constexpr std::uint64_t kResetsPerSecond = 1'000;
-// A client needs this long to hear that it is to open no more streams.
+// The time between the two GOAWAY frames, in which the client learns that it must open no more streams.
 constexpr std::chrono::milliseconds kWordOfTheEnd{100};
-// Priorities cannot reorder bytes that the kernel already holds, so its queue is kept short beside bulk data.
+// Priorities cannot reorder bytes that the kernel already holds, so the socket's queue of unsent bytes is
+// limited to this size once the connection carries bulk data.
 constexpr int kMaxUnsentBytes = 32 * 1024;
 
 // gRPC's core library identifies itself by its private setting GRPC_ALLOW_TRUE_BINARY_METADATA.
@@ -34,7 +36,7 @@ bool is_from_grpc_core(const nghttp2_settings& settings) {
 
 }  // namespace
 
-// nghttp2 calls them while bytes are taken or framed: so none of them ends the session.
+// nghttp2 calls these functions while it parses or serializes frames, so they must not destroy the session.
 struct Http2Connection::Callbacks {
   static Http2Stream* stream_of(nghttp2_session* session, std::int32_t id) {
     return static_cast<Http2Stream*>(nghttp2_session_get_stream_user_data(session, id));
@@ -89,8 +91,9 @@ struct Http2Connection::Callbacks {
     return 0;
   }
 
-  // It has its answer and is still sending: only now may it be told to stop, since a reset overtakes what is
-  // queued.
+  // If a response is complete while the client is still sending the request, resets the stream to stop the
+  // client. The reset must wait until the response's last frame is sent, because RST_STREAM overtakes queued
+  // frames.
   static int on_sent(nghttp2_session* session, const nghttp2_frame* frame, void* /*user*/) {
     const bool is_end = (frame->hd.type == NGHTTP2_DATA || frame->hd.type == NGHTTP2_HEADERS) &&
                         (frame->hd.flags & NGHTTP2_FLAG_END_STREAM) != 0;
@@ -101,7 +104,7 @@ struct Http2Connection::Callbacks {
     return 0;
   }
 
-  static int on_stream_close(nghttp2_session* /*session*/, std::int32_t id, std::uint32_t /*why*/,
+  static int on_stream_close(nghttp2_session* /*session*/, std::int32_t id, std::uint32_t /*reason*/,
                              void* user) {
     auto& self = *static_cast<Http2Connection*>(user);
     if (const auto found = self.streams_.extract(id)) {
@@ -136,7 +139,8 @@ void Http2Connection::begin_session() {
   nghttp2_session_callbacks_del(callbacks);
   const std::array<nghttp2_settings_entry, 4> settings = {
       {{NGHTTP2_SETTINGS_MAX_CONCURRENT_STREAMS, 10'000},
-       {NGHTTP2_SETTINGS_INITIAL_WINDOW_SIZE, 1024 * 1024},  // requests are small: it is never what limits
+       // Requests are limited to about this size, so flow control practically never delays one.
+       {NGHTTP2_SETTINGS_INITIAL_WINDOW_SIZE, 1024 * 1024},
        {NGHTTP2_SETTINGS_MAX_HEADER_LIST_SIZE, static_cast<std::uint32_t>(home_.limits.max_header_bytes)},
        {NGHTTP2_SETTINGS_NO_RFC7540_PRIORITIES, 1}}};
   nghttp2_submit_settings(session, NGHTTP2_FLAG_NONE, settings.data(), settings.size());
@@ -162,7 +166,8 @@ void Http2Connection::close() {
   home_.gone(accepted_.id);
 }
 
-// The first word names no last stream: what is on its way is still answered. The second does.
+// Graceful shutdown uses two GOAWAY frames. The first names no last stream, so requests that are already in
+// flight are still served. on_timer() sends the second, which names the last stream that will be served.
 void Http2Connection::drain() {
   if (session_ && !last_stream_at_) {
     nghttp2_submit_shutdown_notice(session_.get());
@@ -220,7 +225,7 @@ void Http2Connection::on_due(Time now) {
   touch();
 }
 
-// ---- in ----
+// ---- Receiving ----
 
 void Http2Connection::wait_readable() {
   if (session_) {
@@ -254,7 +259,7 @@ void Http2Connection::take_bytes(std::string_view bytes) {
     if (session_ &&
         nghttp2_session_mem_recv(session_.get(), reinterpret_cast<const std::uint8_t*>(rest.data()),
                                  rest.size()) < 0) {
-      close();  // what it says makes no sense, or is too much of what costs it nothing
+      close();  // The input is invalid, or the client is flooding the connection with cheap frames.
     }
   };
   do {
@@ -274,7 +279,7 @@ void Http2Connection::take_bytes(std::string_view bytes) {
   touch();
 }
 
-// ---- out ----
+// ---- Sending ----
 
 void Http2Connection::touch(Lane lane) {
   if (!std::exchange(is_touched_.at(std::to_underlying(lane)), true)) {
@@ -358,7 +363,8 @@ bool Http2Connection::write_out() {
   return true;
 }
 
-// As in HTTP/1.1, our side ends first: or the client might lose what it was just told.
+// Once the session is over, shuts down only the sending side, as Http1Connection::linger() does. Closing the
+// socket at once could reset the connection before the client has read the last frames.
 void Http2Connection::end_if_over() {
   if (nghttp2_session_want_read(session_.get()) != 0 || nghttp2_session_want_write(session_.get()) != 0) {
     return;

@@ -1,5 +1,5 @@
-// One header of HTTP/2, as nghttp2 takes it: it copies both, and writes the name small. Private to gateway.
-// Owned by: nobody. Any thread.
+// Builds a header field in the form that nghttp2 takes. When the field is submitted, nghttp2 copies the name
+// and the value, and converts the name to lower case.
 #pragma once
 
 #include <nghttp2/nghttp2.h>
@@ -10,7 +10,7 @@
 namespace parley::gateway {
 
 [[nodiscard]] inline nghttp2_nv http2_field(std::string_view name, std::string_view value) {
-  // NOLINTBEGIN(cppcoreguidelines-pro-type-const-cast): nghttp2's interface; it only reads them
+  // NOLINTBEGIN(cppcoreguidelines-pro-type-const-cast): nghttp2 takes non-const pointers but only reads
   return {.name = reinterpret_cast<std::uint8_t*>(const_cast<char*>(name.data())),
           .value = reinterpret_cast<std::uint8_t*>(const_cast<char*>(value.data())),
           .namelen = name.size(),

@@ -17,12 +17,14 @@ namespace {
 
 using Clock = std::chrono::steady_clock;
 
-// More than may be under way wait only if their clients do not read: then they are given less time.
+// This threshold is above the limit for calls in flight, so it is exceeded only if clients do not read their
+// responses. Unread responses then get the shorter timeout below.
 constexpr std::size_t kManyUnread = 30'000;
 constexpr auto kPatienceWithMany = std::chrono::seconds(2);
-constexpr std::size_t kHeaderOverheadBytes = 32;  // of one, as HTTP/2 counts them
+constexpr std::size_t kHeaderOverheadBytes = 32;  // HTTP/2 adds this to the size of each header field.
 constexpr std::size_t kUsualHeaders = 8;
-constexpr std::size_t kLargeResponseBytes = 128UL * 1024;  // A chunk that ReadFile returns is larger.
+// Larger responses, such as a full chunk from ReadFile, are sent with a lower priority.
+constexpr std::size_t kLargeResponseBytes = 128UL * 1024;
 
 Verb verb_of_method(std::string_view method) {
   if (method == "POST") {
@@ -51,12 +53,12 @@ Http2Stream::Http2Stream(ConnectionHome& home, Http2Connection& connection, std:
 
 Http2Stream::~Http2Stream() = default;
 
-// ---- in ----
+// ---- Receiving ----
 
 void Http2Stream::on_header(std::string_view name, std::string_view value) {
   header_bytes_ += name.size() + value.size() + kHeaderOverheadBytes;
   if (has_head_ || header_bytes_ > home_.limits.max_header_bytes) {
-    return;  // trailers mean nothing here
+    return;  // Ignore trailers. Oversized headers are rejected in on_headers_complete().
   }
   if (name == ":method") {
     request_.verb = verb_of_method(value);
@@ -103,7 +105,7 @@ void Http2Stream::on_body(std::string_view bytes) {
     return;
   }
   if (!is<Reading>()) {
-    return;  // it is refused already
+    return;  // The request has already been rejected.
   }
   request_.body.append(bytes);
   const auto message_bytes = announced_bytes(request_);
@@ -115,12 +117,14 @@ void Http2Stream::on_body(std::string_view bytes) {
   }
 }
 
-// A header of few bytes may stand for many: what they take here counts, with what is around them.
+// HPACK can expand a few bytes into large headers, so their decoded size counts towards the limit. The size
+// is doubled to cover the overhead of storing them.
 bool Http2Stream::count_held(std::size_t body_bytes) {
   return home_.count_body(counted_body_bytes_, 2 * header_bytes_ + body_bytes);
 }
 
-// Each message has five bytes in front: a flag and its length.
+// Splits the body of a streaming request into messages for `receiver_`. Each message is preceded by five
+// bytes: a flag and the length.
 void Http2Stream::hear(std::string_view bytes) {
   heard_.append(bytes);
   if (!count_held(heard_.size())) {
@@ -184,8 +188,10 @@ void Http2Stream::let_go() {
   out_.clear();
 }
 
-// ---- time ----
+// ---- Timeouts ----
 
+// A stream is stalled if it has had data to send for `timeout` without progress. Waiting behind other streams
+// does not count, as long as this stream's window is open and the connection makes progress.
 bool Http2Stream::is_stalled_for(std::chrono::milliseconds timeout, Time now) const {
   if (is_deferred_ || now < moved_at_ + timeout) {
     return false;
@@ -237,7 +243,7 @@ void Http2Stream::on_due(Time now) {
   }
 }
 
-// ---- out ----
+// ---- Sending ----
 
 std::string Http2Stream::other_host() const {
   return connection_ != nullptr ? connection_->other_host() : "";
@@ -246,7 +252,7 @@ bool Http2Stream::is_operator() const { return connection_ != nullptr && connect
 
 void Http2Stream::respond(Response response) {
   if (!is<Answering>() && !(is<Reading>() && has_head_)) {
-    return;  // the client has gone
+    return;  // The client has disconnected.
   }
   moved_at_ = Clock::now();
   state_ = Writing{moved_at_ + home_.limits.answer_timeout};
@@ -326,7 +332,8 @@ void Http2Stream::send_head(const Response& response, bool has_more) {
 
 ssize_t Http2Stream::give(std::span<char> into, std::uint32_t& flags) {
   if (is<Gone>()) {
-    return NGHTTP2_ERR_TEMPORAL_CALLBACK_FAILURE;  // cut off: nobody shall take it for complete
+    // Resets the stream, so the response does not look complete.
+    return NGHTTP2_ERR_TEMPORAL_CALLBACK_FAILURE;
   }
   auto* const stream = feed();
   if (stream != nullptr && out_.empty()) {

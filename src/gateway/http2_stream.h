@@ -1,6 +1,7 @@
-// Http2Stream: one request of a connection of HTTP/2, from its first header until both ends are done with it.
-// What it has to send it gives whenever nghttp2 asks: as much as the client has room for. Private to gateway.
-// Owned by: its connection; answering code holds it weakly. The gateway's thread alone.
+// Http2Stream is one request and its response on an HTTP/2 connection, from the first header until the stream
+// closes. nghttp2 pulls the response body from the stream as the client's flow-control window allows.
+//
+// The connection owns the stream, and handlers hold weak pointers to it. Used only on the network thread.
 #pragma once
 
 #include <nghttp2/nghttp2.h>
@@ -32,13 +33,13 @@ class Http2Stream final : public Exchange, public std::enable_shared_from_this<H
   Http2Stream(const Http2Stream&) = delete;
   Http2Stream& operator=(const Http2Stream&) = delete;
 
-  // What comes, as nghttp2 tells it.
+  // The connection forwards nghttp2's callbacks to these methods.
   void on_header(std::string_view name, std::string_view value);
   void on_head();
   void on_body(std::string_view bytes);
   void on_request_over();
   [[nodiscard]] bool is_request_over() const { return is_request_over_; }
-  // The client has gone, or all is said. Its connection drops it.
+  // Called when the stream or its connection has closed. The connection then releases the stream.
   void on_gone();
 
   [[nodiscard]] bool is_due(Time now) const;
@@ -54,12 +55,12 @@ class Http2Stream final : public Exchange, public std::enable_shared_from_this<H
   void wake() override;
 
  private:
-  struct Reading {  // the request is not all there
+  struct Reading {  // The request has not arrived completely.
     Time refused_at;
   };
-  struct Answering {};  // it is being carried out
-  struct Writing {      // its answer
-    Time closed_at;     // however much the client has taken
+  struct Answering {};  // The handler is processing the request.
+  struct Writing {      // The response is being written.
+    Time closed_at;     // Progress does not extend this.
   };
   struct Streaming {
     std::unique_ptr<StreamFeed> feed;
@@ -81,34 +82,36 @@ class Http2Stream final : public Exchange, public std::enable_shared_from_this<H
   [[nodiscard]] std::chrono::milliseconds download_timeout() const;
 
   void add_header(std::string_view name, std::string_view value);
-  // Nothing of it is kept any more.
+  // Enters the Closed state, and releases the stream's buffers and its share of the Listener's counters.
   void let_go();
   void hear(std::string_view bytes);
-  // False: it is too much together with all others.
+  // Counts the request's headers and body against the limit for all incoming requests. Returns false if that
+  // limit is exceeded.
   [[nodiscard]] bool count_held(std::size_t body_bytes);
   void refuse(unsigned status, const base::Error& error);
   void send_head(const Response& response, bool has_more);
+  // nghttp2's data source callback. Copies the next bytes of the response body into `into`.
   [[nodiscard]] ssize_t give(std::span<char> into, std::uint32_t& flags);
   void send_trailers(const Fields& trailers) const;
 
   ConnectionHome& home_;
-  Http2Connection* connection_;  // none: it has gone
+  Http2Connection* connection_;  // Null once the stream has closed.
   const ClientId client_;
   const std::int32_t id_;
   State state_;
   Request request_;
-  std::shared_ptr<Listener> listener_;
-  std::string heard_;  // of a message that is not all there
+  std::shared_ptr<Listener> listener_;  // Set only for a streaming request.
+  std::string heard_;                   // The start of an incomplete message for `receiver_`.
   std::size_t header_bytes_ = 0;
-  std::size_t counted_body_bytes_ = 0;  // in the home
+  std::size_t counted_body_bytes_ = 0;  // This request's share of the context's `incoming_body_bytes`.
   bool has_head_ = false;
-  bool is_head_ = false;  // of the answer nothing but its head is wanted
+  bool is_head_ = false;  // True for a HEAD request, whose response has no body.
   bool is_malformed_ = false;
   bool is_request_over_ = false;
-  bool is_deferred_ = false;  // nghttp2 asks again when it is told to
+  bool is_deferred_ = false;  // True while nghttp2 asks for no data, until wake() resumes the stream.
   Outgoing out_;
   Fields trailers_;
-  Time moved_at_;  // when it had nothing to send, or the client took some
+  Time moved_at_;  // When output last became available, or was last taken by nghttp2.
 };
 
 }  // namespace parley::gateway

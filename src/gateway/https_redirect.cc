@@ -10,9 +10,10 @@
 namespace parley::gateway {
 namespace {
 
-// Programs must see the error. Health checks take a redirect for success, and a client that follows one
-// would keep sending its token in plaintext. Behind a proxy that forwards https:// as plaintext, the
-// redirect would loop; nginx, which adds no header by default, is recognized by HTTP/1.0.
+// Returns true if the request seems to come directly from a browser's address bar. Programs must get the
+// error instead of a redirect: health checks treat a redirect as success, and a client that follows one would
+// keep sending its token in plaintext. Behind a proxy that forwards https:// as plaintext, the redirect would
+// loop. nginx adds no header by default, but is recognized by its use of HTTP/1.0.
 bool is_navigation(const Request& request) {
   const std::string& path = request.path;
   const bool is_from_program = path == "/healthz" || path == "/readyz" || path == "/metrics" ||

@@ -1,6 +1,6 @@
-// HttpsRedirect answers a plaintext request at a port that requires TLS. It redirects a person who opened an
-// http:// address to the same address under https://. All other requests get the error TLS_ONLY.
-// Private to gateway. The listener owns it, and calls it on the gateway's thread.
+// HttpsRedirect answers a plaintext request at a port that requires TLS. It redirects a user who opened an
+// http:// address to the same address under https://. All other requests get the error TLS_ONLY. Used only on
+// the network thread.
 #pragma once
 
 #include <functional>
@@ -22,8 +22,8 @@ class HttpsRedirect final : public RequestHandler {
                 std::function<void(const std::string&)> on_refused)
       : keyring_(std::move(keyring)), on_refused_(std::move(on_refused)) {}
 
-  // Whether a connection that begins with these bytes can be redirected. Other connections are refused before
-  // their request is read.
+  // Returns true if a connection that begins with these bytes can be redirected. Other connections are
+  // refused before their request is read.
   [[nodiscard]] static bool may_redirect(std::string_view first) {
     return first.starts_with("GET ") || first.starts_with("HEAD ");
   }

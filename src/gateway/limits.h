@@ -1,5 +1,5 @@
-// Limits of the gateway: what one client, and all together, may take of a node. Owned by: nobody, values. Any
-// thread.
+// The gateway's size limits and timeouts, which bound the resources that clients can use on a node.
+// docs/api.md lists them for API users. The limit on concurrent HTTP/2 streams is in http2_connection.cc.
 #pragma once
 
 #include <chrono>
@@ -11,29 +11,36 @@ namespace parley::gateway {
 
 struct GatewayLimits {
   std::size_t max_header_bytes = 16UL * 1024;
-  std::size_t max_body_bytes = base::kMaxRequestBytes + 5;  // and a stream's envelope
-  // Of all requests that are coming in, as far as they are there; small ones may fill twice that.
+  std::size_t max_body_bytes = base::kMaxRequestBytes + 5;  // Five more bytes for an envelope header.
+  // The limit for the received bytes of all incomplete requests together. Requests of up to
+  // `small_body_bytes` are rejected only at twice this limit.
   std::size_t max_coming_body_bytes = 256UL * 1024 * 1024;
   std::size_t small_body_bytes = 64UL * 1024;
-  // Requests that wait for a worker, in each size class (see WorkerPool). Beyond these: RESOURCE_EXHAUSTED.
+  // Limits for the requests that wait for a worker, in each size class (see WorkerPool). Further requests
+  // fail with RESOURCE_EXHAUSTED.
   std::size_t max_worker_bytes = 128UL * 1024 * 1024;
   std::size_t max_worker_bytes_per_connection = 32UL * 1024 * 1024;
-  std::chrono::milliseconds header_timeout{10'000};  // from its first byte to its last
-  std::chrono::milliseconds body_timeout{30'000};    // the same
-  std::chrono::milliseconds idle_timeout{75'000};    // between two requests
-  std::chrono::milliseconds write_timeout{30'000};   // without any progress
-  std::chrono::milliseconds answer_timeout{60'000};  // for all of an answer, or the rest of an ended stream
-  std::chrono::milliseconds cut_off_grace{5'000};    // for a slow reader to hear why its stream has ended
-  std::chrono::milliseconds linger{2'000};           // for a client to read the last answer
-  // Of HTTP/2: a client that says nothing is asked, and given up if it does not answer.
+  std::chrono::milliseconds header_timeout{10'000};  // From the first to the last byte of the headers.
+  std::chrono::milliseconds body_timeout{30'000};    // For receiving the whole body.
+  std::chrono::milliseconds idle_timeout{75'000};    // Between two requests.
+  std::chrono::milliseconds write_timeout{30'000};   // For a blocked write to make any progress.
+  // The time that a client has to read a whole response, or the rest of a stream that has ended.
+  std::chrono::milliseconds answer_timeout{60'000};
+  // When a stream is ended because its client reads too slowly, the client has this long to read the error.
+  std::chrono::milliseconds cut_off_grace{5'000};
+  std::chrono::milliseconds linger{2'000};  // For the client to read the last response before the close.
+  // An HTTP/2 client that sends nothing for `ping_after` gets a PING. The connection is closed if the client
+  // still sends nothing within `ping_timeout`.
   std::chrono::milliseconds ping_after{20'000};
   std::chrono::milliseconds ping_timeout{10'000};
-  std::size_t max_connections = 20'000;      // and fewer where too few files may be open
-  std::size_t max_refused_connections = 64;  // beyond those; they are told so before they are closed
-  std::size_t max_queued_events = 1'024;     // of one stream; beyond: cut off with RESOURCE_EXHAUSTED
+  std::size_t max_connections = 20'000;  // Lowered automatically if RLIMIT_NOFILE is too small.
+  // How many connections beyond `max_connections` get an error response before they are closed.
+  std::size_t max_refused_connections = 64;
+  // Limits for the outbox of one stream. A stream that exceeds them ends with RESOURCE_EXHAUSTED.
+  std::size_t max_queued_events = 1'024;
   std::size_t max_queued_size_bytes = 4UL * 1024 * 1024;
-  std::size_t max_downloads = 200;  // by GET; each holds two chunks
-  // Streams that need no token; beyond: RESOURCE_EXHAUSTED.
+  std::size_t max_downloads = 200;  // Concurrent GET downloads. Each holds up to two chunks.
+  // Limits for the streams that need no token. Further streams fail with RESOURCE_EXHAUSTED.
   std::size_t max_health_watches = 1'000;
   std::size_t max_reflections = 100;
 };

@@ -15,7 +15,7 @@ namespace asio = boost::asio;
 using asio::ip::tcp;
 
 constexpr int kQueuedConnections = 4'096;
-constexpr int kTries = 20;  // for a port that is free on all addresses
+constexpr int kTries = 20;  // Attempts to find a port that is free on all addresses.
 
 struct Opened {
   std::vector<tcp::acceptor> acceptors;
@@ -25,7 +25,7 @@ struct Opened {
 std::vector<tcp::endpoint> endpoints_of(asio::io_context& context, const base::Address& address,
                                         boost::system::error_code& error) {
   if (address.host == "localhost") {
-    // Browsers try both, whatever the machine's list of hosts says.
+    // Browsers try both loopback addresses, regardless of /etc/hosts.
     return {tcp::endpoint(asio::ip::address_v4::loopback(), address.port),
             tcp::endpoint(asio::ip::address_v6::loopback(), address.port)};
   }
@@ -46,7 +46,7 @@ boost::system::error_code try_to_listen(tcp::acceptor& acceptor, const tcp::endp
   if (!error) {
     acceptor.set_option(tcp::acceptor::reuse_address(true), error);
   }
-  if (!error && endpoint.address().is_v6()) {  // [::] is every address, those of IPv4 too
+  if (!error && endpoint.address().is_v6()) {  // A socket on [::] also accepts IPv4.
     acceptor.set_option(asio::ip::v6_only(!endpoint.address().is_unspecified()), error);
   }
   if (!error) {

@@ -1,5 +1,4 @@
-// Where the gateway listens: on every address that a name has. Private to gateway. Owned by: nobody. One
-// thread.
+// Opens listening sockets on every IP address that a host name resolves to.
 #pragma once
 
 #include <boost/asio/posix/stream_descriptor.hpp>
@@ -13,12 +12,12 @@
 namespace parley::gateway {
 
 struct Listening {
-  std::vector<boost::asio::posix::stream_descriptor> descriptors;  // at least one
-  std::uint16_t port = 0;                                          // of them all
+  std::vector<boost::asio::posix::stream_descriptor> descriptors;  // Never empty.
+  std::uint16_t port = 0;                                          // The same for all descriptors.
 };
 
-// If need be (port 0) on a port that the system chooses. An address that this machine lacks (IPv6, often) is
-// left out while there is another. The error says why it cannot listen.
+// If the port is 0, the system chooses one. An IP address that this machine does not have (often IPv6) is
+// skipped, provided that another address works. The error says why listening failed.
 [[nodiscard]] std::expected<Listening, std::string> listen_on(boost::asio::io_context& context,
                                                               const base::Address& address);
 

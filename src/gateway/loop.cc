@@ -24,14 +24,14 @@ constexpr std::chrono::microseconds kTaskSlice{500};
 
 }  // namespace
 
-// How other threads wake the loop. Asio's own way does that with a lock held, which the loop, woken on the
-// same core, would at once have to wait for.
+// The eventfd with which other threads wake the loop. Asio's own post() signals while it holds a lock. If the
+// loop then woke on the same CPU core, it would immediately block on that lock.
 struct Loop::Bell {
   boost::asio::posix::stream_descriptor event;
   eventfd_t rings = 0;
 };
 
-// One thread runs it: Asio then needs fewer locks.
+// The concurrency hint of 1 tells Asio that only one thread runs the context, so Asio takes fewer locks.
 Loop::Loop() : context_(std::make_unique<boost::asio::io_context>(1)) {
   const int event = ::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
   base::ensure(event >= 0, "a process that begins can open a file");
@@ -49,7 +49,7 @@ void Loop::post(Task task) {
   {
     const std::scoped_lock lock(mutex_);
     if (stopped_) {
-      return;  // `task` is destroyed by the caller, without the lock
+      return;  // `task` is destroyed after the lock is released.
     }
     tasks_.push_back(std::move(task));
     if (tasks_.size() > 1) {
@@ -68,7 +68,7 @@ void Loop::post_for(ClientId client, Lane lane, Task task) {
   {
     const std::scoped_lock lock(mutex_);
     if (stopped_) {
-      return;  // `task` is destroyed by the caller, without the lock
+      return;  // `task` is destroyed after the lock is released.
     }
     lanes_.at(std::to_underlying(lane)).push(client, std::move(task));
     must_wake = std::exchange(may_be_asleep_, false);
@@ -103,7 +103,7 @@ void Loop::run(Task task) {
     task();
     done.set_value();
   });
-  over.wait();  // also for one that was dropped
+  over.wait();  // Also returns if the task was dropped, because that destroys the promise.
 }
 
 void Loop::run_tasks() {
@@ -165,7 +165,7 @@ void Loop::run_slice(Lane lane, std::chrono::microseconds length) {
     const auto began = now;
     yield_at_ = began + kTaskSlice;
     task();
-    task = nullptr;  // its destructor may post, so the lock must not be held
+    task = nullptr;  // The task's destructor may post, so the lock must not be held.
     now = std::chrono::steady_clock::now();
     lock.lock();
     queue.finish(now - began);

@@ -1,11 +1,11 @@
-// Loop is the network thread: Asio's event loop, which serves all connections and also runs consensus.
+// EventLoop is the network thread: Asio's event loop, which serves all connections and also runs consensus.
 //
 // So that no client can delay heartbeats, work for clients never runs directly in a socket's handler. It is
 // queued with post_for() and runs in short slices. Each iteration handles the ready sockets and timers, one
 // slice of requests, the consensus core, and one slice of streams.
 //
-// The loop is shared with the calls that are under way. Any thread may post; tasks that are posted together
-// cost one wake-up.
+// Calls that are in progress share ownership of the loop. Any thread may post, and tasks that are posted
+// together cost one wake-up.
 #pragma once
 
 #include <array>
@@ -45,14 +45,15 @@ class Loop : public service::Executor {
   void start();
   [[nodiscard]] bool on_own_thread() const { return own_thread_ == std::this_thread::get_id(); }
 
-  // In order. Dropped, and destroyed at once, when the loop has stopped.
+  // Runs `task` on the network thread. Tasks run in the order in which they were posted. If the loop has
+  // stopped, the task is destroyed immediately without running.
   void post(Task task) override;
 
-  // Queues work for a client. The tasks of one client and lane run in order, and the clients of a lane share
-  // its time evenly. Tasks that are still queued when the loop stops are destroyed without running.
+  // Queues work for a client. The tasks of one client and kind run in order, and clients share the time slice
+  // of each kind evenly. Tasks that are still queued when the loop stops are destroyed without running.
   void post_for(ClientId client, Lane lane, Task task);
   // Returns true when the running task of a client should post the rest of its work and return. This and the
-  // next three methods are for the loop's thread only.
+  // next three methods are for the network thread only.
   [[nodiscard]] bool should_yield() const { return std::chrono::steady_clock::now() >= yield_at_; }
   [[nodiscard]] ClientId new_client_id() { return last_client_id_ = last_client_id_.next(); }
 
@@ -60,18 +61,20 @@ class Loop : public service::Executor {
   void record_stall(std::chrono::steady_clock::time_point since);
   [[nodiscard]] std::chrono::nanoseconds longest_recent_stall();
 
-  // As post(), after a while, by the monotonic clock. The loop's thread alone.
+  // Runs `task` after `delay` on the monotonic clock. For the network thread only.
   void post_after(std::chrono::milliseconds delay, Task task);
 
-  // Runs it on the loop's thread and waits for that; not at all if the loop has stopped. Not from the loop's
-  // thread, nor before start().
+  // Runs `task` on the network thread and waits for it to finish. If the loop has stopped, returns without
+  // running the task. Must not be called on the network thread, or before start().
   void run(Task task);
 
-  // When all that is ready now has been looked at, and before anything is waited for: so what many have to
-  // say on one connection leaves together. The loop's thread alone.
+  // Runs `task` later in this loop iteration, after the ready sockets have been handled and before the loop
+  // sleeps. Connections use this to combine the output of many handlers into one write. For the network
+  // thread only.
   void at_end_of_turn(Task task) { turn_end_.push_back(std::move(task)); }
 
-  // Runs what was posted before, and ends the thread. Not from the loop's thread.
+  // Runs the tasks that post() has already queued, and then joins the thread. Must not be called on the
+  // network thread.
   void stop();
 
  private:
@@ -87,7 +90,7 @@ class Loop : public service::Executor {
 
   std::unique_ptr<boost::asio::io_context> context_;
   std::unique_ptr<Bell> bell_;
-  std::mutex mutex_;  // guards the next four members
+  std::mutex mutex_;  // Guards the next four members.
   std::vector<Task> tasks_;
   std::array<FairQueue<Task>, 2> lanes_;
   bool may_be_asleep_ = false;
@@ -96,7 +99,9 @@ class Loop : public service::Executor {
   ClientId last_client_id_;
   RecentMaximum stalls_;
   std::vector<Task> turn_end_;
-  std::atomic<std::thread::id> own_thread_;  // told by itself: others ask while it is started and joined
+  // Set by the network thread itself. Other threads cannot read `thread_` instead, because that would race
+  // with starting and joining the thread.
+  std::atomic<std::thread::id> own_thread_;
   std::thread thread_;
 };
 

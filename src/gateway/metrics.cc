@@ -26,13 +26,14 @@ using prometheus::ClientMetric;
 using prometheus::MetricFamily;
 using prometheus::MetricType;
 
-// From what one node alone takes to what a change of leader takes, and beyond.
+// The buckets range from the latency of a single node to well beyond the duration of a leader change.
 const prometheus::Histogram::BucketBoundaries kBuckets_s = {0.0005, 0.001, 0.002, 0.005, 0.01, 0.025, 0.05,
                                                             0.1,    0.25,  0.5,   1,     2.5,  5,     10};
 
 double seconds(std::chrono::nanoseconds time) { return std::chrono::duration<double>(time).count(); }
 
-// What is looked at when somebody asks, as families of metrics.
+// Collects the values that are sampled for one scrape into Prometheus metric families. Samples with the same
+// name must be added consecutively.
 class Snapshot {
  public:
   void gauge(const char* name, const char* help, double value, const char* label = nullptr,
@@ -176,7 +177,7 @@ std::size_t open_files() {
     }
     closedir(folder);
   }
-  return count > 3 ? count - 3 : 0;  // ".", ".." and the folder itself
+  return count > 3 ? count - 3 : 0;  // Excludes ".", ".." and the descriptor that opendir() used.
 }
 
 std::size_t resident_bytes() {
@@ -220,7 +221,7 @@ struct Metrics::Families {
           .Name("parley_request_duration_seconds")
           .Help("From the call's bytes to its answer's, by method.")
           .Register(registry);
-  // Found once: a call must not look for its labels.
+  // Caches the metrics of one method, so that recording a call needs no label lookup.
   struct Method {
     std::array<std::atomic<prometheus::Counter*>, 17> requests{};
     std::atomic<prometheus::Histogram*> duration{nullptr};
@@ -236,7 +237,7 @@ void Metrics::on_answer(const service::MethodInfo& method, base::Code code, std:
   const auto id = service::find_method(method.service, method.name);
   auto& cells = families_->methods.at(id->value() - 1);
   auto& request = cells.requests.at(static_cast<std::size_t>(code));
-  if (request == nullptr) {  // two threads that meet here are given the same one
+  if (request == nullptr) {  // The race is harmless, because Add() returns the same counter to both threads.
     request = &families_->requests.Add(
         {{"method", std::string(method.name)}, {"code", std::string(code_name(code))}});
   }

@@ -1,6 +1,6 @@
-// Metrics: what this node counts and measures, in Prometheus' text format (docs/monitoring.md lists them).
-// Counts of calls are kept as they are answered, whatever carried them; the rest is looked at when somebody
-// asks. Owned by: the program; outlives service and gateway. Thread-safe.
+// Metrics renders the node's metrics in the Prometheus text format. docs/monitoring.md lists them. Call
+// counts and durations are recorded as calls finish, in any dialect. All other values are sampled at each
+// scrape. The object must outlive the service and the gateway. Thread-safe.
 #pragma once
 
 #include <chrono>
@@ -18,18 +18,18 @@
 
 namespace parley::gateway {
 
-// Of the gateway itself.
+// The gateway's own figures, sampled on the network thread.
 struct HttpCounts {
   std::size_t connections = 0;
   std::size_t streams = 0;
   std::uint64_t accepted = 0;
   std::uint64_t bytes_read = 0;
   std::uint64_t bytes_written = 0;
-  std::map<unsigned, std::uint64_t> answers;  // by status
+  std::map<unsigned, std::uint64_t> answers;  // Counts by HTTP status.
   bool is_tls_only = false;
   std::optional<std::int64_t> certificate_expires_unix_s;
   bool is_certificate_refused = false;
-  std::string certificate_problem;  // the name of a tls::ProblemKind
+  std::string certificate_problem;  // The name of a tls::ProblemKind.
   std::chrono::nanoseconds longest_loop_stall{0};
 };
 
@@ -40,7 +40,7 @@ class Metrics {
   Metrics(const Metrics&) = delete;
   Metrics& operator=(const Metrics&) = delete;
 
-  // A unary call has been answered: `code` is ok, or why not.
+  // Records a finished unary call. `code` is ok if the call succeeded.
   void on_answer(const service::MethodInfo& method, base::Code code, std::chrono::nanoseconds took);
 
   [[nodiscard]] std::string render(const node::NodeStatus& status, const service::ServiceLoad& load,

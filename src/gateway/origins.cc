@@ -12,7 +12,7 @@
 namespace parley::gateway {
 namespace {
 
-constexpr std::size_t kMaxLabelBytes = 63;  // of DNS
+constexpr std::size_t kMaxLabelBytes = 63;  // The longest DNS label.
 
 bool is_ip_address(const std::string& host) {
   std::array<unsigned char, sizeof(in6_addr)> bytes{};
@@ -20,7 +20,7 @@ bool is_ip_address(const std::string& host) {
          inet_pton(AF_INET6, host.c_str(), bytes.data()) == 1;
 }
 
-// "name:8080" and "[::1]:8080" without port and brackets.
+// Strips the port and any brackets from a Host value such as "name:8080" or "[::1]:8080".
 std::string host_of(std::string_view host) {
   if (host.starts_with('[')) {
     const auto end = host.find(']');
@@ -29,7 +29,7 @@ std::string host_of(std::string_view host) {
   return lower(host.substr(0, host.find(':')));
 }
 
-// What else an address may hold has no place in a header.
+// Returns true if `host` contains only characters that are safe to copy into a header.
 bool is_plain(const std::string& host) {
   return std::ranges::all_of(host, [](char c) {
     return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '.' ||
@@ -37,8 +37,9 @@ bool is_plain(const std::string& host) {
   });
 }
 
-// The browser came to this page by a name that nobody can point elsewhere: it says where a request comes from
-// (Sec-Fetch-Site) only of pages that came over TLS, or from its own machine.
+// Returns true if the browser declares the request same-origin (Sec-Fetch-Site), and the page came over HTTPS
+// or from the browser's own machine. DNS rebinding cannot affect such pages, and browsers send Sec-Fetch-Site
+// only for them.
 bool is_proven_own_page(const Request& request) {
   const std::string origin = lower(request.header("origin"));
   const auto address = base::parse_web_address(origin);
@@ -46,17 +47,21 @@ bool is_proven_own_page(const Request& request) {
          (origin.starts_with("https://") || address->at.is_loopback());
 }
 
-// Of what changes nothing, and is public: refused by its Host it tells people early which flag is missing.
-// That makes no sense to browsers that came over TLS, nor where a proxy has named itself as the Host (no
-// browser speaks HTTP/1.0).
+// Returns true if a GET or HEAD request is to be served despite an unknown Host. Such a request changes
+// nothing, and the web app's files are public. It is normally rejected only to show the operator early that
+// --advertise-http is missing. That hint is useless for a browser that came over TLS (it sends
+// Sec-Fetch-Site), and for a proxy that put its own name into Host (it sends X-Forwarded-For or uses
+// HTTP/1.0, which no browser does).
 bool is_sure_to_be_meant(const Request& request) {
   return request.version == HttpVersion::http_1_0 || request.has_header("x-forwarded-for") ||
          request.has_header("sec-fetch-site");
 }
 
-// Behind a proxy that names itself as the Host, as nginx does. Nobody can point an IP address elsewhere
-// either, and a page of another machine would have had to ask first (a preflight), since no simple request
-// has our content types. (Pages of the browser's own machine are told apart by the rule above.)
+// Returns true for an origin that is an IP address other than loopback. Such an origin differs from Host
+// behind a proxy that rewrites Host, as nginx does. Accepting it is safe, because DNS rebinding cannot affect
+// an IP address. A page from another machine would also need a CORS preflight, since no simple request can
+// have the API's content types, and check() rejects that preflight. Loopback origins are handled by
+// is_verified_same_origin().
 bool is_page_of_an_ip_address(std::string_view origin) {
   const auto address = base::parse_web_address(origin);
   return address && is_ip_address(address->at.host) && !address->at.is_loopback();
@@ -89,7 +94,7 @@ void Origins::add(const base::WebAddress& address, bool is_source) {
   if (base::is_every_address(at) || at.port == 0 || !is_plain(at.host)) {
     return;
   }
-  // A browser takes localhost and 127.0.0.1 for two origins; people do not.
+  // Browsers treat localhost and 127.0.0.1 as different origins, but users do not, so both are allowed.
   if (is_source && at.is_loopback()) {
     for (const char* twin : {"localhost", "127.0.0.1"}) {
       add({address.scheme, {twin, at.port}}, false);
@@ -101,7 +106,7 @@ void Origins::add(const base::WebAddress& address, bool is_source) {
     if (!is_new || scheme != address.scheme) {
       continue;
     }
-    // An IPv6 address has no place in the grammar of policies; a port of any host has.
+    // The Content-Security-Policy grammar cannot express an IPv6 address, so allow its port on any host.
     const std::string source =
         at.host.contains(':')
             ? fmt::format("{}://*:{}", scheme == base::WebScheme::https ? "https" : "http", at.port)

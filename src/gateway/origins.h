@@ -1,6 +1,6 @@
-// Origins: which names this node answers to, and which web origins belong to its cluster. Against pages of
-// strangers: a name that somebody points at this node (DNS rebinding) is refused, and so is what another
-// origin's page sends. Private to gateway. Owned by: the router. One thread.
+// OriginPolicy protects the node against pages from other web sites (docs/api.md). It checks the Host header,
+// to reject a foreign name that an attacker has pointed at this node (DNS rebinding). It also checks the
+// Origin header, to reject calls from pages that the cluster did not serve. Not thread-safe.
 #pragma once
 
 #include <cstdint>
@@ -16,25 +16,25 @@ namespace parley::gateway {
 
 class Origins {
  public:
-  // `own`: where this node listens, and how it is told to others.
+  // `own_addresses` are the addresses on which this node listens and the address that it advertises.
   explicit Origins(std::vector<base::WebAddress> own);
 
-  // The members' HTTP addresses as they are known now; what does not parse is left out.
+  // Replaces the HTTP addresses of the cluster's members. Addresses that do not parse are ignored.
   void set_members(const std::vector<std::string>& http_addresses);
 
   enum class Verdict : std::uint8_t { welcome, foreign_host, foreign_origin };
   [[nodiscard]] Verdict judge(const Request& request) const;
 
-  // A Host header that means a node of this cluster: an IP address (which nobody can point elsewhere), a name
-  // without a dot (which nobody on the Internet has), or the name of a member. Any port: there may be a
-  // tunnel or a proxy in front.
+  // Returns true if a Host header is safe from DNS rebinding. This holds for an IP address, for a name
+  // without a dot (which cannot be registered on the Internet), and for the name of a cluster member. The
+  // port is ignored, because a tunnel or proxy may change it.
   [[nodiscard]] bool is_own_host(std::string_view host) const;
 
-  // An Origin header: the page's own origin as `host` names it, or that of a member. To these alone other
-  // origins' answers may be shown (CORS).
+  // Returns true if an Origin header matches the request's `host` or the address of a cluster member. Only
+  // these origins get CORS headers.
   [[nodiscard]] bool is_own_origin(std::string_view origin, std::string_view host) const;
 
-  // For connect-src: 'self' and the members.
+  // Returns the connect-src list for the web app's Content-Security-Policy: 'self' and the cluster's members.
   [[nodiscard]] const std::string& connect_sources() const { return connect_sources_; }
 
  private:
@@ -43,8 +43,8 @@ class Origins {
 
   const std::vector<base::WebAddress> own_;
   std::vector<std::string> members_;
-  std::set<std::string, std::less<>> hosts_;    // in lower case, without port
-  std::set<std::string, std::less<>> origins_;  // "http://host:port"
+  std::set<std::string, std::less<>> hosts_;    // In lower case, without the port.
+  std::set<std::string, std::less<>> origins_;  // In the form "http://host:port".
   std::string connect_sources_;
 };
 

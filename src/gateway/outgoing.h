@@ -1,5 +1,6 @@
-// Outgoing: bytes on their way out, piece by piece, each with what it is charged until it has gone. Private
-// to gateway. Owned by: whoever writes them. One thread.
+// OutputQueue holds the bytes that are waiting to be written, as a list of buffers that may be shared. Each
+// buffer keeps its charge against the budget for unread responses until it has been written completely. Not
+// thread-safe.
 #pragma once
 
 #include <algorithm>
@@ -28,14 +29,14 @@ class Outgoing {
     const std::string_view view = *bytes;
     add(std::move(bytes), view, std::move(charge));
   }
-  // `view`: a part of `kept`, or of the program itself.
+  // `view` must point into `owner`, or into static data if `owner` is null.
   void add(SharedBytes kept, std::string_view view, service::AnswerCharge charge = {}) {
     if (!view.empty()) {
       pieces_.push_back({std::move(kept), view, std::move(charge)});
     }
   }
 
-  // The body of an answer, whatever it lies in.
+  // Moves the body out of `response`, from whichever of the three body fields holds it.
   void add_body(Response& response) {
     if (response.shared_body) {
       add(std::move(response.shared_body));
@@ -46,7 +47,7 @@ class Outgoing {
     }
   }
 
-  // The first of them. The answer: how many.
+  // Fills `into` with views of the first unwritten buffers, and returns how many views it has set.
   [[nodiscard]] std::size_t look(std::span<std::string_view> into) const {
     const std::size_t count = std::min(into.size(), pieces_.size());
     for (std::size_t i = 0; i < count; ++i) {
@@ -55,7 +56,7 @@ class Outgoing {
     return count;
   }
 
-  // So many bytes have gone.
+  // Removes `size_bytes` from the front, after the caller has written them.
   void drop(std::size_t size_bytes) {
     gone_bytes_ += size_bytes;
     std::size_t done = 0;
@@ -64,13 +65,13 @@ class Outgoing {
       ++done;
     }
     if (done == pieces_.size()) {
-      pieces_ = std::vector<Piece>();  // gives its memory back: most connections are idle
+      pieces_ = std::vector<Piece>();  // Frees the vector's memory, because most connections are idle.
     } else {
       pieces_.erase(pieces_.begin(), pieces_.begin() + static_cast<std::ptrdiff_t>(done));
     }
   }
 
-  // Copies as many as there is room for, which have gone then.
+  // Copies as many bytes as fit into `into`, removes them from the queue, and returns their number.
   [[nodiscard]] std::size_t take(std::span<char> into) {
     std::size_t taken_bytes = 0;
     std::size_t gone_bytes = gone_bytes_;
@@ -101,7 +102,7 @@ class Outgoing {
     service::AnswerCharge charge;
   };
   std::vector<Piece> pieces_;
-  std::size_t gone_bytes_ = 0;  // of the first
+  std::size_t gone_bytes_ = 0;  // Bytes of the first piece that have already been written.
 };
 
 }  // namespace parley::gateway

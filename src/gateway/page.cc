@@ -15,7 +15,7 @@ std::string_view trimmed(std::string_view text) {
   return text.substr(0, end == std::string_view::npos ? 0 : end + 1);
 }
 
-// Calls `visit` for each item of a list with commas, trimmed; stops when it says true.
+// Calls `visit` with each trimmed item of a comma-separated list. Returns true as soon as `visit` does.
 template <class Visit>
 bool any_item(std::string_view list, const Visit& visit) {
   while (!list.empty()) {
@@ -28,7 +28,7 @@ bool any_item(std::string_view list, const Visit& visit) {
   return false;
 }
 
-// "gzip, br;q=0.5": whether `coding` is among them, and not with a weight of zero.
+// Returns true if an Accept-Encoding value such as "gzip, br;q=0.5" lists `coding` with a non-zero weight.
 bool accepts(std::string_view accept_encoding, std::string_view coding) {
   return any_item(accept_encoding, [coding](std::string_view item) {
     const auto semicolon = std::min(item.find(';'), item.size());
@@ -72,13 +72,14 @@ std::optional<Response> Page::get(const Request& request, const std::string& con
   if (file == files_.end()) {
     return std::nullopt;
   }
-  // The document is small, and has no secret; but auditors' scanners take a compressed one for BREACH.
+  // Over TLS, index.html is sent uncompressed. It is small and holds no secret, but security scanners report
+  // a compressed document as vulnerable to BREACH.
   const Form form = form_of(*file, has_tls && file->path == "/" ? "" : request.header("accept-encoding"));
   const std::string etag = fmt::format("\"{}{}{}\"", file->etag, form.coding.empty() ? "" : "-", form.coding);
   Response response;
   response.add("ETag", etag);
   response.add("Vary", "Accept-Encoding");
-  // What has its content's hash in its name never changes; the rest is asked for again each time.
+  // Files under /assets/ have a content hash in their name and never change. All others must be revalidated.
   response.add("Cache-Control",
                file->path.starts_with("/assets/") ? "public, max-age=31536000, immutable" : "no-cache");
   response.add(

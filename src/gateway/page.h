@@ -1,5 +1,5 @@
-// Page: the web page's files over HTTP: the smallest form that the client takes, cached by what is in them.
-// Private to gateway. Owned by: the router. Its thread alone.
+// WebAppServer serves the web app's embedded files. It picks the best compression that the client accepts,
+// and sets the caching and Content-Security-Policy headers. It has no mutable state.
 #pragma once
 
 #include <optional>
@@ -15,7 +15,8 @@ class Page {
  public:
   explicit Page(std::span<const EmbeddedFile> files) : files_(files) {}
 
-  // To GET and HEAD. `connect_sources`: whom the page may call. Nothing: there is no such file.
+  // Builds the response to a GET or HEAD request, or returns nullopt if there is no such file.
+  // `connect_sources` lists the origins that the web app may call.
   [[nodiscard]] std::optional<Response> get(const Request& request, const std::string& connect_sources,
                                             bool has_tls) const;
 

@@ -1,5 +1,5 @@
-// What links and accepted connections of one transport share. Private to gateway. Owned by: PeerTransport.
-// The loop's thread, but for what says otherwise.
+// PeerContext holds the state that the links and inbound connections of one PeerTransport share. The
+// transport owns it. Used only on the network thread once the transport has started.
 #pragma once
 
 #include <chrono>
@@ -28,20 +28,20 @@ struct PeerContext {
   PeerTransportOptions options;
   std::shared_ptr<Loop> loop;
   node::Hello hello;
-  node::PeerHandler* handler = nullptr;  // none: not started
-  bool stopping = false;                 // nobody is dialled or heard any more
-  std::vector<char> scratch;             // what is read now; nobody keeps it
-  std::set<std::string> told;            // troubles that were logged; each once
+  node::PeerHandler* handler = nullptr;  // Null until the transport starts.
+  bool stopping = false;                 // Once true, no peer is dialled and incoming messages are ignored.
+  std::vector<char> scratch;             // Shared read buffer. The next read on any connection overwrites it.
+  std::set<std::string> told;            // The lines that log_once() has already logged.
   base::HostFinder hosts;
 
   [[nodiscard]] WirePace pace() const {
     return {.ask_after = options.keepalive_interval, .answer_within = options.keepalive_timeout};
   }
   [[nodiscard]] std::string encoded_hello() const;
-  // Logs a trouble the first time it is met.
+  // These log a line unless the same line has been logged before.
   void tell_once(const std::string& trouble) { log_once({.text = trouble}); }
   void log_once(const PeerLogLine& line);
-  // The log line for a Hello that this node has rejected.
+  // Returns the log line for a Hello that this node has rejected.
   [[nodiscard]] PeerLogLine describe_rejection(const node::Hello& peer, const std::string& address,
                                                const std::string& reason) const;
 };

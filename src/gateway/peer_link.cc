@@ -15,8 +15,8 @@ namespace parley::gateway {
 
 namespace {
 
-// Calls that are taken to the leader, above all its answers, and blobs: of these so much may wait, or a
-// single one, so that the log's own messages never wait behind many.
+// The limit for queued bulk messages, which are large blobs, forwarded calls and their responses. It keeps
+// Raft messages from waiting behind much bulk data. One bulk message is always allowed, whatever its size.
 constexpr std::size_t kMaxBulk_bytes = 2UL * 1024 * 1024;
 
 std::size_t bulk_bytes(const node::PeerMessage& message, std::size_t size_bytes) {
@@ -139,7 +139,7 @@ void PeerLink::dial() {
   }
   if (id_.is_none() && !up_ && all_.is_up(found_)) {
     is_reconnect_at_once_ = false;
-    back_off();  // who is there has its link
+    back_off();  // The node at this address is already connected through another link.
     return;
   }
   const std::string& address = addresses_[address_ % addresses_.size()];
@@ -165,8 +165,8 @@ std::optional<PeerLink::Place> PeerLink::place_of(const std::string& address) {
   }
   const auto hosts = context_.hosts.find(place->host);
   if (hosts) {
-    return Place{hosts->at(address_ / addresses_.size() % hosts->size()),
-                 place->port};  // another in each round
+    // If the name has several IP addresses, each pass through the address list uses the next one.
+    return Place{hosts->at(address_ / addresses_.size() % hosts->size()), place->port};
   }
   if (hosts.error() == base::HostFinder::Missing::no_such_host) {
     context_.tell_once(as_named(address) + "the host name cannot be resolved");
@@ -185,8 +185,9 @@ bool PeerLink::on_answer(const node::Hello& hello) {
                                       : fmt::format("node {} answers there", peer.value())));
     return false;
   }
-  // Rule 10: another process is met. What the one before it was sent, this one has not heard; if it led, it
-  // leads no more. (A node that names no process is told from itself by its incarnation alone.)
+  // Rule 10: if a reconnect reaches a different process, report the link as lost. The new process has not
+  // received the messages sent to the old one, and is no longer the leader if the old one was. A peer whose
+  // Hello has no process id is compared by its incarnation only.
   const node::Speaker answered{.member = hello.self, .process = hello.process};
   if (up_ != answered) {
     go_down(node::LinkLoss::closed);
@@ -200,7 +201,7 @@ bool PeerLink::on_answer(const node::Hello& hello) {
     answered_at_ = std::chrono::steady_clock::now();
   }
   if (up_) {
-    return true;  // the same process of the same node, found again at once
+    return true;  // An immediate reconnect has reached the same process, so the link stays up.
   }
   if (!all_.claim(*this, peer)) {
     return false;
@@ -224,7 +225,8 @@ void PeerLink::on_dial_ended(bool was_answered, bool was_silent, const std::stri
   }
   if (!refusal.empty()) {
     if (id_.is_none()) {
-      // Of a node that is listed it is seen in the status; of this one nothing else would be.
+      // The node's status shows a rejection by a peer with a known id. For a --join address, only the log can
+      // show the rejection.
       const std::string& address = addresses_[address_ % addresses_.size()];
       if (context_.hello.has_state()) {
         context_.tell_once(fmt::format("{} does not take this node in: {}", address, refusal));
@@ -236,7 +238,8 @@ void PeerLink::on_dial_ended(bool was_answered, bool was_silent, const std::stri
     }
     context_.handler->on_refused(id_, refusal);
   }
-  // Rule 10: only a peer that does not answer one reconnect is taken for gone.
+  // Rule 10: when an established connection closes, report the peer as lost only if one immediate reconnect
+  // fails too.
   if (was_answered && !was_silent && !std::exchange(is_reconnect_at_once_, true)) {
     dial();
     return;

@@ -1,5 +1,8 @@
-// PeerLink: this node's one connection to a peer, on which it sends: dialling, backing off, the queue of what
-// is to be sent. Private to gateway. Owned by: PeerTransport. The loop's thread, but PeerQueue: any thread.
+// PeerLink maintains this node's outgoing connection to one peer. It tries the peer's addresses in turn,
+// reconnects with exponential backoff, and notifies the node when the link goes up or down. PeerQueue holds
+// the messages that are waiting to be sent on the link.
+//
+// PeerLink is used only on the network thread. PeerQueue is thread-safe.
 #pragma once
 
 #include <chrono>
@@ -17,26 +20,28 @@
 
 namespace parley::gateway {
 
-// What waits to be sent to one peer. Bounded in messages and bytes.
+// The messages that are waiting to be sent to one peer. The queue is bounded in messages and in bytes.
 class PeerQueue {
  public:
   explicit PeerQueue(const PeerTransportOptions& options)
       : max_messages_(options.max_queued_messages), max_size_bytes_(options.max_queued_size_bytes) {}
 
-  // False: not taken.
+  // Returns false, and drops the message, if the link is down or the queue is full.
   [[nodiscard]] bool push(node::PeerMessage message);
-  // Something waits, and the loop must be told: once, until it finds nothing.
+  // Returns true if messages are waiting and the caller must wake the network thread. After that, returns
+  // false until take_frame() has found the queue empty.
   [[nodiscard]] bool wants_wake();
-  // Messages for one frame, oldest first. Empty: nothing waits, and wants_wake() tells of the next.
+  // Removes and returns the oldest messages that fit into one frame. The result is empty if the queue is
+  // empty, and needs_wake() then reports the next message.
   [[nodiscard]] std::vector<node::PeerMessage> take_frame();
-  // A link that is down takes nothing; what waits is dropped.
+  // Setting the link down drops the waiting messages, and makes push() fail until the link is up again.
   void set_up(bool is_up);
 
  private:
   const std::size_t max_messages_;
   const std::size_t max_size_bytes_;
   std::mutex mutex_;
-  std::deque<std::pair<node::PeerMessage, std::size_t>> messages_;  // with their estimated sizes
+  std::deque<std::pair<node::PeerMessage, std::size_t>> messages_;  // Each with its estimated size in bytes.
   std::size_t size_bytes_ = 0;
   std::size_t bulk_bytes_ = 0;
   bool is_up_ = false;
@@ -48,14 +53,14 @@ class PeerLinks;
 
 class PeerLink : public std::enable_shared_from_this<PeerLink> {
  public:
-  // `peer` without an id: whoever answers.
+  // If `peer` has no id, the link accepts whichever node responds at the peer's addresses.
   PeerLink(PeerContext& context, PeerLinks& all, node::PeerAddresses peer);
   ~PeerLink();
   PeerLink(const PeerLink&) = delete;
   PeerLink& operator=(const PeerLink&) = delete;
 
   [[nodiscard]] const std::shared_ptr<PeerQueue>& queue() const { return queue_; }
-  // For whom it was made, not whom it has reached.
+  // The id that the link was configured with, which may be unset. connected_id() is the node that it reached.
   [[nodiscard]] base::NodeId id() const { return id_; }
   [[nodiscard]] const std::vector<std::string>& addresses() const { return addresses_; }
   [[nodiscard]] std::optional<base::NodeId> up_to() const {
@@ -64,35 +69,38 @@ class PeerLink : public std::enable_shared_from_this<PeerLink> {
   [[nodiscard]] bool is_up_to(base::NodeId peer) const { return up_to() == peer; }
 
   void begin();
-  // The same peer, with these addresses. A link without an id gets one so.
+  // Updates the peer's addresses. If the link had no id, this call also assigns one.
   void set_peer(node::PeerAddresses peer);
   void send_hello();
-  // The queue has something.
+  // Sends the messages in the queue, if the link is connected.
   void pump();
-  // Another link to the same peer takes its place. It comes back when that one is gone.
+  // Disconnects because another link to the same peer replaces this one. This link dials again once the other
+  // link is down.
   void give_way();
-  // Closes it for good.
+  // Closes the link permanently.
   void close();
 
  private:
   friend class Dial;
 
   void dial();
-  // "10.0.0.1:7701 is listed as node 2, but ", with whom the operator takes to be there.
+  // Returns the start of a log line about a wrong address, such as "10.0.0.1:7701 is listed as node 2, but ".
   [[nodiscard]] std::string as_named(const std::string& address) const;
-  // The flag that names it.
+  // Returns the command-line flag with which the operator configures this kind of link.
   [[nodiscard]] std::string_view flag() const { return id_.is_none() ? "--join" : "--cluster"; }
   struct Place {
-    std::string host;  // in numbers
+    std::string host;  // A numeric IP address.
     std::uint16_t port = 0;
   };
-  // Where this address is. Nothing: that is not known (yet).
+  // Returns nullopt if `address` is malformed, cannot be resolved, or is still being looked up.
   [[nodiscard]] std::optional<Place> place_of(const std::string& address);
-  // The dialled node's Hello. False: it is not whom this link is for, or was refused.
+  // Handles a Hello from the dialled node. Returns false if the connection must be closed, because the node
+  // is not the expected peer, fails admission, or already has another link.
   bool on_answer(const node::Hello& hello);
-  // The attempt is over. `was_answered`: it had been a connection.
+  // Called when the connection or connection attempt has ended. `was_established` is true if the peer's Hello
+  // had been accepted and the peer did not reject this node.
   void on_dial_ended(bool was_answered, bool was_silent, const std::string& refusal);
-  // Nobody was reached.
+  // After a failed attempt, marks the link as down and schedules an attempt at the next address.
   void try_next(node::LinkLoss why);
   void go_down(node::LinkLoss why);
   void back_off();
@@ -102,13 +110,16 @@ class PeerLink : public std::enable_shared_from_this<PeerLink> {
   PeerLinks& all_;
   base::NodeId id_;
   std::vector<std::string> addresses_;
-  std::size_t address_ = 0;  // tried next
+  std::size_t address_ = 0;  // Modulo the number of addresses, the index of the next one to dial.
   std::shared_ptr<PeerQueue> queue_;
   std::shared_ptr<Dial> dial_;
-  std::optional<node::Speaker> up_;  // whom on_link_up named
-  base::NodeId found_;               // who answered last, where no id was known
-  std::optional<std::chrono::steady_clock::time_point> answered_at_;  // by the present dial
-  bool is_reconnect_at_once_ = false;  // the one of rule 10 is made; no connection has settled since
+  // The peer that was reported to on_link_up(). Nullopt while the link is down.
+  std::optional<node::Speaker> up_;
+  base::NodeId found_;  // The node that responded last. Needed only if the link has no id.
+  // When the peer's Hello arrived on the current connection.
+  std::optional<std::chrono::steady_clock::time_point> answered_at_;
+  // True if the one immediate reconnect of rule 10 has been used, and no connection has become stable since.
+  bool is_reconnect_at_once_ = false;
   bool is_closed_ = false;
   bool waits_for_backoff_ = false;
   std::chrono::milliseconds backoff_;

@@ -80,7 +80,7 @@ bool PeerLinks::is_up(base::NodeId peer) const {
 
 bool PeerLinks::claim(const PeerLink& link, base::NodeId peer) {
   if (!link.id().is_none()) {
-    // What was found in passing gives way to what was looked for.
+    // A link that was configured with the peer's id replaces any link that reached the peer by address only.
     for (const LinkPtr& other : nameless_) {
       if (other->is_up_to(peer)) {
         other->give_way();

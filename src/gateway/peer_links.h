@@ -1,6 +1,8 @@
-// PeerLinks: all links of this node: one to each peer, however many ways lead to it. A peer may be named by
-// its id, or only by an address where it answers (node/transport.h). Private to gateway. Owned by:
-// PeerTransport. The loop's thread, but for what says otherwise.
+// PeerLinks owns all of this node's outgoing links, and ensures that at most one link to each peer is up. A
+// peer is configured either with its node id, or only with an address, as for --join (see node/transport.h).
+// Several configured links can therefore lead to the same node.
+//
+// Used only on the network thread, except for send() and peers_to_wake().
 #pragma once
 
 #include <map>
@@ -23,19 +25,20 @@ class PeerLinks {
   PeerLinks(const PeerLinks&) = delete;
   PeerLinks& operator=(const PeerLinks&) = delete;
 
-  // This node itself is not among them.
+  // Opens and closes links to match `peers`, which must not include this node.
   void set_peers(std::vector<node::PeerAddresses> peers);
   void send_hello();
   void pump(const std::vector<base::NodeId>& to);
   void close();
 
-  // `link` reaches this peer, and is about to be up. False: another link does already.
+  // Makes `link` the link that carries messages to `peer`. Returns false if `link` has no configured id and
+  // another link to that peer is already up.
   [[nodiscard]] bool claim(const PeerLink& link, base::NodeId peer);
   [[nodiscard]] bool is_up(base::NodeId peer) const;
 
-  // Any thread.
+  // Queues a message. Returns false if there is no link to the peer or its queue is full. Thread-safe.
   [[nodiscard]] bool send(base::NodeId to, node::PeerMessage message);
-  // To whom something waits that the loop has not been told of.
+  // Returns the peers that have queued messages for which the network thread has not been woken. Thread-safe.
   [[nodiscard]] std::vector<base::NodeId> to_wake();
 
  private:
@@ -43,7 +46,7 @@ class PeerLinks {
 
   void set_named(std::vector<node::PeerAddresses> peers);
   void set_nameless(std::vector<node::PeerAddresses> peers);
-  // An up link that was dialled without the id that this peer has now. None: there is none.
+  // Removes and returns the link without a configured id that is connected to node `id`, or returns null.
   [[nodiscard]] LinkPtr take_nameless(base::NodeId id);
   void keep_queues();
 
@@ -51,7 +54,7 @@ class PeerLinks {
   std::map<base::NodeId, LinkPtr> named_;
   std::vector<LinkPtr> nameless_;
   std::shared_mutex mutex_;
-  std::map<base::NodeId, std::shared_ptr<PeerQueue>> queues_;  // guarded by mutex_
+  std::map<base::NodeId, std::shared_ptr<PeerQueue>> queues_;  // Guarded by mutex_.
 };
 
 }  // namespace parley::gateway

@@ -13,8 +13,9 @@ namespace parley::gateway {
 namespace {
 
 constexpr std::size_t kAnswerBytes = 16UL * 1024 * 1024;
-constexpr std::size_t kMaxPeers = 1'000;   // far more than there are nodes: strangers are among them
-constexpr std::size_t kMaxHellos = 1'024;  // that wait for a peer to read them
+// Far more than a cluster has nodes, because connections that have not passed admission count too.
+constexpr std::size_t kMaxPeers = 1'000;
+constexpr std::size_t kMaxHellos = 1'024;  // Hellos that may wait unread on one gRPC peer stream.
 
 base::Error not_for_clients() {
   return base::refused(base::Code::unimplemented, "PEER_PORT",
@@ -98,8 +99,8 @@ std::shared_ptr<Listener> PeerPort::listen(const std::shared_ptr<Exchange>& exch
   return wire;
 }
 
-// Without a word, as gRPC answers what it does not know: so clients tell an address where nobody takes calls
-// from a call that is refused.
+// A gRPC client gets UNIMPLEMENTED without details, as any gRPC server responds to an unknown method. That
+// lets a client distinguish an address that does not serve the API from a call that was rejected.
 Response PeerPort::refusal(const Request& head, unsigned status, const base::Error& error) {
   return refusal_of(head, status,
                     is_for_programs(head) ? base::Error{.code = base::Code::unimplemented} : error);

@@ -1,6 +1,7 @@
-// PeerPort: where other nodes connect: a doorway that takes nodes, tells everybody else whose address it is,
-// and keeps the connections that were taken. Private to gateway. Owned by: PeerTransport. The loop's thread,
-// but for listen() before begin().
+// PeerPort accepts the connections that other nodes open to this node, and owns them. A client that connects
+// to the peer port by mistake gets an error.
+//
+// Used only on the network thread, except that listen() may be called from another thread before start().
 #pragma once
 
 #include <cstdint>
@@ -30,14 +31,15 @@ class PeerPort final : public RequestHandler {
   void send_hello();
   void close();
 
-  // RequestHandler: what nodes of the release before say, and what is none of this port's business.
+  // RequestHandler. These accept the gRPC peer stream of releases 0.1.1 and 0.1.2, and reject all other HTTP
+  // requests.
   void handle(const std::shared_ptr<Exchange>& exchange, Request request) override;
   [[nodiscard]] std::shared_ptr<Listener> listen(const std::shared_ptr<Exchange>& exchange,
                                                  const Request& head) override;
   [[nodiscard]] Response refusal(const Request& head, unsigned status, const base::Error& error) override;
 
  private:
-  // None: there are too many.
+  // Returns null if the limit for inbound connections has been reached.
   [[nodiscard]] std::shared_ptr<AcceptedPeer> add_peer();
 
   PeerContext& context_;

@@ -15,9 +15,9 @@
 namespace parley::gateway {
 namespace {
 
-constexpr std::size_t kReadBytes = 256UL * 1024;  // at once
+constexpr std::size_t kReadBytes = 256UL * 1024;  // The most bytes that one read returns.
 
-// Whatever whoever is at the other end has put into it.
+// Replaces all bytes except printable ASCII, because a log line may contain text from an untrusted peer.
 std::string as_one_line(std::string text) {
   std::ranges::replace_if(text, [](char byte) { return byte < ' ' || byte > '~'; }, '?');
   return text;
@@ -43,7 +43,7 @@ void PeerContext::log_once(const PeerLogLine& line) {
     return;
   }
   if (told.size() >= kMaxTold) {
-    told.clear();  // rather told twice than never
+    told.clear();  // Bounds memory. Repeating a line is better than dropping a new one.
   }
   told.insert(what);
   spdlog::log(line.level == PeerLogLine::Level::info ? spdlog::level::info : spdlog::level::warn, "{}",
@@ -92,7 +92,8 @@ PeerTransport::PeerTransport(std::unique_ptr<State> state) : state_(std::move(st
 PeerTransport::~PeerTransport() {
   stop();
   if (state_->started) {
-    state_->context.loop->run([] {});  // what was posted by a thread that did not know yet
+    // Wait for tasks that other threads posted while the transport was stopping.
+    state_->context.loop->run([] {});
   }
 }
 
@@ -109,7 +110,8 @@ void PeerTransport::start(node::Hello hello, node::PeerHandler& handler) {
   state_->context.loop->post([state = state_.get()] { state->incoming->begin(); });
 }
 
-// What was posted before has run when it returns, and nothing of this is left on the loop.
+// When this returns, all tasks that were posted earlier have run, and none of the transport's tasks is
+// queued.
 void PeerTransport::stop() {
   if (std::exchange(state_->stopped, true) || !state_->started) {
     return;
@@ -120,7 +122,7 @@ void PeerTransport::stop() {
     state->links.close();
     state->incoming->close();
   });
-  loop.run([] {});  // what the end of these has posted
+  loop.run([] {});  // Wait for the tasks that closing the connections has posted.
   if (state_->owns_loop) {
     loop.stop();
   }

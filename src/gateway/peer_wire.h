@@ -1,5 +1,6 @@
-// PeerWire: one connection between two nodes, as frames in both directions, however they travel. Private to
-// gateway. Owned by: whoever speaks on it. The loop's thread alone.
+// PeerWire is the interface of one connection between two nodes, which carries frames in both directions. A
+// frame is a batch of encoded peer messages. FrameWire is the current implementation, and the gRPC wires
+// connect to releases 0.1.1 and 0.1.2. Used only on the network thread.
 #pragma once
 
 #include <memory>
@@ -10,13 +11,13 @@
 
 namespace parley::gateway {
 
-// Why a connection ended that this end had not closed.
+// Describes why a connection ended without a call of close(). All fields are unset if the cause is unknown.
 struct WireEnd {
-  std::string refusal;     // the other end's reason, in its words; empty: it gave none
-  bool is_silent = false;  // it said nothing for too long
-  bool is_slip = false;    // clients are served there, not nodes
-  bool is_older = false;   // a node that speaks gRPC alone
-  bool wants_tls = false;
+  std::string refusal;     // The other end's reason for rejecting this node. Empty if it gave none.
+  bool is_silent = false;  // The other end sent nothing within the keepalive timeout.
+  bool is_slip = false;    // The dialled address is a client port, not a peer port.
+  bool is_older = false;   // The other end runs release 0.1.1 or 0.1.2, and supports only gRPC.
+  bool wants_tls = false;  // The other end rejects plaintext connections.
 };
 
 class PeerWire {
@@ -25,26 +26,28 @@ class PeerWire {
    public:
     virtual ~Owner() = default;
     virtual void on_frame(std::string_view frame) = 0;
-    // More of a frame has come, and not yet all.
+    // Called when more bytes of a frame have arrived, but the frame is not complete yet.
     virtual void on_part() {}
-    // It takes more again.
+    // Called when a wire that was full can take frames again.
     virtual void on_room() = 0;
-    // Once, and nothing after it.
+    // Called at most once, and no other callback follows.
     virtual void on_end(const WireEnd& end) = 0;
   };
 
   virtual ~PeerWire() = default;
-  // Leaves at the end of the loop's turn, with all that was sent in it.
+  // Queues a frame. All frames that are queued during one loop iteration are written together at its end.
   virtual void send(std::string frame) = 0;
-  // So much waits that more is to stay where it is until on_room().
+  // Returns true if so much is queued that the owner should send no more until on_writable().
   [[nodiscard]] virtual bool is_full() const = 0;
-  // The other end has said who it is: from now on its frames may be as large as any.
+  // Raises the size limit for incoming frames to the normal maximum. Called once the peer's Hello is
+  // accepted.
   virtual void trust() = 0;
-  // Over TLS the other end is the node that its certificate names, and no other.
+  // Returns false if the connection uses TLS and the other end's certificate does not name this node id.
   [[nodiscard]] virtual bool may_be(base::NodeId /*node*/) const { return true; }
-  // The last word. The owner hears only of the end, which comes soon.
+  // Sends `reason` to the other end and ends the connection soon. The owner receives no further frames, only
+  // on_end().
   virtual void refuse(const std::string& why) = 0;
-  // The owner hears nothing more.
+  // Closes the connection. The owner receives no further callbacks, not even on_end().
   virtual void close() = 0;
 };
 

@@ -47,7 +47,7 @@ void set_error(v1alpha::ServerReflectionResponse& response, base::Code code, std
   error.set_error_message(std::move(message));
 }
 
-// The file and all that it imports, each once: a client needs them all to understand it.
+// Adds `file` and its transitive imports, each once. A client needs all of them to interpret the file.
 void add_files(const FileDescriptor& file, std::set<const FileDescriptor*>& added, DescriptorCache& cache,
                v1alpha::FileDescriptorResponse& files) {
   if (!added.insert(&file).second) {
@@ -111,7 +111,8 @@ std::optional<std::string> Reflection::answer(std::string_view request) {
   return response.SerializeAsString();
 }
 
-// Questions may come faster than their answers are read: what waits is bounded, and then the stream ends.
+// One reflection stream. A client may send requests faster than it reads the responses. The outbox is
+// bounded, and the stream ends when the outbox is full.
 class Reflection::Talk : public Listener {
  public:
   Talk(Reflection& reflection, std::shared_ptr<service::Outbox> out)

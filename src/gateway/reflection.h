@@ -1,5 +1,5 @@
-// Reflection: gRPC's reflection protocol, so that grpcurl and its like can list and call what is served.
-// Private to gateway. Owned by: the gateway; outlives its connections. The gateway's thread alone.
+// GrpcReflection implements gRPC server reflection, with which tools such as grpcurl list and call the API's
+// methods. It must outlive the connections that carry its streams. Used only on the network thread.
 #pragma once
 
 #include <cstddef>
@@ -18,17 +18,19 @@ class Reflection {
  public:
   explicit Reflection(std::size_t max_streams) : max_streams_(max_streams) {}
 
-  // One stream of questions, whose answers go to `out`.
+  // Returns the receiver for one stream of reflection requests. The responses are sent to `out`.
   [[nodiscard]] std::shared_ptr<Listener> listen(std::shared_ptr<service::Outbox> out);
 
-  // The answer to one encoded ServerReflectionRequest; nothing: it does not parse.
+  // Returns the encoded response to an encoded ServerReflectionRequest, or nullopt if the request is
+  // malformed.
   [[nodiscard]] std::optional<std::string> answer(std::string_view request);
 
  private:
   class Talk;
   const std::size_t max_streams_;
   std::size_t streams_ = 0;
-  // Serialized descriptors by file name. Serializing one takes far longer than sending a request for it.
+  // Caches the serialized descriptors by file name, because serializing one costs the node far more than
+  // requesting it costs a client.
   std::map<std::string, std::string> descriptors_;
 };
 

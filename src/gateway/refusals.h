@@ -1,5 +1,4 @@
-// What the gateway itself refuses, before anybody has looked at what is asked. Private to gateway. Owned by:
-// nobody. Any thread.
+// The errors with which the gateway itself rejects a request, before the request reaches the service.
 #pragma once
 
 #include <string>
@@ -17,7 +16,7 @@ namespace parley::gateway {
 [[nodiscard]] base::Error too_many_uploads();
 [[nodiscard]] base::Error too_many_connections();
 [[nodiscard]] base::Error tls_only();
-// Of one more of the streams that need no token.
+// For the limits on streams that need no token. `stream_kind` names the kind of stream in the message.
 [[nodiscard]] base::Error too_many_streams(const std::string& which);
 
 }  // namespace parley::gateway

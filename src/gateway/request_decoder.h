@@ -15,7 +15,7 @@
 
 namespace parley::gateway {
 
-// Returns nothing if decoding `message` and then parsing the result would take more than `max_work_bytes`
+// Returns nullopt if decoding `message` and then parsing the result would take more than `max_work_bytes`
 // (see WorkerPool). `message` can then be passed again with a higher limit. Thread-safe.
 [[nodiscard]] std::optional<base::Result<std::string>> try_decode(const Callee& callee,
                                                                   RequestMessage& message,
@@ -25,9 +25,9 @@ struct DecodeJob {
   const Callee& callee;
   RequestMessage message;
   ClientId client;
-  node::Deadline deadline;       // a job that is still waiting then fails without being decoded
-  std::size_t header_bytes = 0;  // the memory that `done` holds of the request's headers
-  // Called on the thread that decoded the message, which is also the thread to parse the result on.
+  node::Deadline deadline;       // A job that is still waiting at this time fails without being decoded.
+  std::size_t header_bytes = 0;  // The size of the request headers that `done` keeps in memory.
+  // Called on the thread that decoded the message. The callback should parse the result on that thread too.
   std::move_only_function<void(base::Result<std::string>)> done;
 };
 

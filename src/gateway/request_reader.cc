@@ -14,7 +14,8 @@ namespace {
 namespace http = boost::beast::http;
 using Refusal = RequestReader::Refusal;
 
-// As Beast's string_body, which takes the memory of a whole body as soon as its length is told.
+// Replaces Beast's string_body, which allocates the whole Content-Length up front. This body grows only as
+// bytes arrive.
 struct GrowingBody {
   // NOLINTBEGIN(readability-identifier-naming): Beast's names
   using value_type = std::string;
@@ -53,7 +54,7 @@ Verb verb_of(http::verb verb) {
   }
 }
 
-// As it stands in the header, of which the parser has told that it is a number.
+// Parses a Content-Length that Beast has already validated. Returns nullopt if it is absent or overflows.
 std::optional<std::size_t> told_length(std::string_view text) {
   std::size_t bytes = 0;
   const auto [end, failed] = std::from_chars(text.data(), text.data() + text.size(), bytes);
@@ -76,7 +77,8 @@ Refusal refusal_of(const boost::system::error_code& error, const RequestLimits& 
   return {400, "This is no HTTP request: " + error.message() + ".", {}};
 }
 
-// "http://host:port/path" to its host and path; what begins with '/' has no host.
+// Splits the request target into path and query. For an absolute target such as "http://host:port/path", also
+// sets `host`.
 void split_target(std::string_view target, Request& request, std::string& host) {
   if (const auto scheme = target.find("://"); !target.starts_with('/') && scheme != std::string_view::npos) {
     const auto authority = target.substr(scheme + 3);
@@ -109,7 +111,8 @@ RequestReader::~RequestReader() = default;
 
 RequestReader::Progress RequestReader::feed(std::string_view bytes) {
   Progress progress;
-  // Beast 1.81 asserts that it is not asked again before the end of an empty chunked body is all there.
+  // Beast 1.81 fails an assertion if it is fed the final chunk of an empty chunked body in pieces. So wait
+  // until the whole final chunk has arrived.
   if (has_header() && parser_->http.chunked() && body_bytes() == 0 && bytes.starts_with('0') &&
       bytes.size() < kLastChunk.size()) {
     return progress;
@@ -121,7 +124,7 @@ RequestReader::Progress RequestReader::feed(std::string_view bytes) {
     return progress;
   }
   progress.is_done = parser_->http.is_done();
-  // Of these Beast keeps no limit.
+  // Beast does not limit the size of chunk headers and trailers, so check that here.
   if (!progress.is_done && has_header() &&
       bytes.size() - progress.consumed_bytes > limits_.max_header_bytes) {
     progress.refusal = {431,
@@ -166,7 +169,7 @@ std::expected<Request, RequestReader::Refusal> RequestReader::take() {
   for (const auto& field : message) {
     auto name = lower(field.name_string());
     if (name == "host" && !host.empty()) {
-      continue;  // the one in the target counts
+      continue;  // The host in an absolute target overrides the Host header.
     }
     if ((name == "host" || name == "authorization" || name == "content-type") && request.has_header(name)) {
       return std::unexpected(Refusal{400, "The header " + name + " is there twice.", {}});

@@ -1,5 +1,5 @@
-// RequestReader: bytes of one HTTP/1.1 request to a Request, within limits. Boost.Beast's parser lives here
-// and nowhere else. Private to gateway. Owned by: its connection, while a request comes in. One thread.
+// Http1Parser incrementally parses one HTTP/1.1 request into a Request, and enforces the size limits. It is
+// the only user of Boost.Beast's parser. Not thread-safe.
 #pragma once
 
 #include <cstddef>
@@ -25,29 +25,30 @@ class RequestReader {
   RequestReader(const RequestReader&) = delete;
   RequestReader& operator=(const RequestReader&) = delete;
 
-  // What a request is refused with that cannot be read; the connection is of no use after that.
+  // The response to send for an invalid request. The connection cannot be used for further requests.
   struct Refusal {
     unsigned status = 400;
     std::string words;
-    std::optional<std::size_t> body_bytes;  // as announced, where that is what is wrong
+    std::optional<std::size_t> body_bytes;  // The Content-Length, if the request is rejected as too large.
   };
   struct Progress {
-    std::size_t consumed_bytes = 0;  // bring the rest again, with more behind it
+    std::size_t consumed_bytes = 0;  // The caller must pass the remaining bytes again, with more appended.
     bool is_done = false;
     std::optional<Refusal> refusal;
   };
   [[nodiscard]] Progress feed(std::string_view bytes);
 
-  // The header is there.
+  // Returns true once all headers have been parsed.
   [[nodiscard]] bool has_header() const;
-  // The client waits for "100 Continue" before it sends the body. True once.
+  // Returns true, at most once, if the client is waiting for "100 Continue" before it sends the body.
   [[nodiscard]] bool take_expectation();
-  // A body follows, or has begun. After the header.
+  // Returns true if the headers announce a body. Requires has_header().
   [[nodiscard]] bool announces_body() const;
-  // As much of the body as is there.
+  // Returns the number of body bytes received so far.
   [[nodiscard]] std::size_t body_bytes() const;
 
-  // Once, when it is done. A refusal: what was read makes no sense.
+  // Returns the request, or an error if its version, target or headers are invalid. Must be called only once,
+  // after feed() has reported `is_done`.
   [[nodiscard]] std::expected<Request, Refusal> take();
 
  private:

@@ -21,11 +21,11 @@ namespace {
 constexpr auto kOriginsAreGoodFor = std::chrono::milliseconds(1000);
 constexpr std::string_view kApiPrefix = "/parley.v1.";
 constexpr std::string_view kHealthPrefix = "/grpc.health.v1.Health/";
-// Both are the same, under the name of a draft and the later one.
+// Versions v1alpha and v1 of the reflection protocol are identical apart from their names.
 constexpr std::array<std::string_view, 2> kReflectionPaths = {
     "/grpc.reflection.v1alpha.ServerReflection/ServerReflectionInfo",
     "/grpc.reflection.v1.ServerReflection/ServerReflectionInfo"};
-constexpr std::size_t kMaxWaiting = 1'000;  // requests, until the node serves
+constexpr std::size_t kMaxWaiting = 1'000;  // Requests that may be queued until the node starts serving.
 constexpr std::size_t kMaxWaitingBytes = 64UL * 1024 * 1024;
 // Rendering the metrics counts the open files, which takes milliseconds on a node with many connections.
 constexpr std::size_t kMetricsWorkBytes = 128UL * 1024;
@@ -98,7 +98,7 @@ Response readiness(const std::vector<std::string>& reasons, bool is_ready) {
               fmt::format("{{\"ready\":{},\"reasons\":[{}]}}", is_ready, list));
 }
 
-// The value for --advertise-http under which the request would be welcome; empty: there is none.
+// Returns the value of --advertise-http that would allow `url`, or an empty string if `url` is malformed.
 std::string advised_address(std::string_view url) {
   const auto address = base::parse_web_address(url);
   return address ? base::origin_of(address->scheme, address->at) : std::string();
@@ -154,9 +154,10 @@ void Router::handle(const std::shared_ptr<Exchange>& exchange, Request request) 
   } else if (request.path == "/metrics" && (request.verb == Verb::get || request.verb == Verb::head)) {
     send_metrics(exchange);
   } else if (request.path == "/healthz" || request.path == "/readyz" || request.path == "/metrics") {
-    // Of any name: whoever looks after a node may know it by another one.
+    // These paths skip the Host check, because monitoring tools may know the node by any name.
     exchange->respond(look_up(request));
-  } else if (!to_ || is_for_programs(request)) {  // no page is served yet that might ask
+  } else if (!to_ || is_for_programs(request)) {
+    // Skip the origin check. Browsers cannot send native gRPC, and before serve() this is a health check.
     handle_method(exchange, std::move(request), {});
   } else {
     handle_web(exchange, std::move(request));
@@ -174,7 +175,7 @@ void Router::wait(const std::shared_ptr<Exchange>& exchange, Request request) {
   }
 }
 
-// What browsers ask, or others as they do.
+// Handles a request that could come from a browser, so its Host and Origin headers are checked first.
 void Router::handle_web(const std::shared_ptr<Exchange>& exchange, Request request) {
   refresh_origins();
   const auto verdict = exchange->is_operator() ? Origins::Verdict::welcome : origins_->judge(request);
@@ -203,7 +204,8 @@ void Router::refresh_origins() {
   for (const auto& peer : to_->node.status().nodes) {
     members.push_back(peer.http_address);
   }
-  // A page that was served before all were known could not go to the others for as long as it is open.
+  // Do not cache an incomplete list. The list goes into the web app's Content-Security-Policy, so a tab that
+  // loads an outdated list cannot connect to the missing nodes until it is reloaded.
   const bool knows_all = std::ranges::none_of(members, &std::string::empty);
   origins_good_until_ = now + (knows_all ? kOriginsAreGoodFor : std::chrono::milliseconds(0));
   origins_->set_members(members);
@@ -270,6 +272,7 @@ void Router::call(const std::shared_ptr<Exchange>& exchange, const Called& calle
     return;
   }
   const node::Deadline deadline = deadline_or_default(*wanted_deadline);
+  // A method without an id belongs to the gRPC health protocol.
   if (called.callee.id.is_none()) {
     decode(*exchange, called, request, deadline,
            [unary, health = health_](const base::Result<std::string>& bytes) {
@@ -372,7 +375,8 @@ std::shared_ptr<Listener> Router::listen(const std::shared_ptr<Exchange>& exchan
   const auto dialect = Dialect::of(head, service::MethodKind::server_stream);
   if (is_for_programs(head) && find_callee(head.path) == nullptr &&
       std::ranges::find(kReflectionPaths, head.path) == kReflectionPaths.end()) {
-    // At once: who asks by a stream may wait for a word before it ends its side.
+    // Reject an unknown method now, because a streaming client may wait for a response before it ends its
+    // request.
     exchange->respond(refusal(head, 404, no_such_method(head.path)));
     return nullptr;
   }
@@ -407,7 +411,7 @@ Response Router::look_up(const Request& request) {
     return to_ ? ready() : readiness({"the node is starting"}, false);
   }
   if (auto file = page_.get(request, origins_->connect_sources(), options_.encryption.keyring != nullptr)) {
-    // Browsers take it for all ports of a name: so only where the name is the chat's.
+    // Browsers apply HSTS to all ports of a host name, so send it only if the chat has that name to itself.
     const base::WebAddress& told = options_.advertise;
     if (options_.encryption.is_demanded() && told.path == "/" && !told.at.is_loopback() &&
         request.header("host") == told.at.host) {
@@ -443,13 +447,14 @@ void Router::send_metrics(const std::shared_ptr<Exchange>& exchange) {
       }
     });
   };
-  // It is counted with more than it holds, so that a connection cannot queue more than a few hundred.
+  // The job declares more memory than it holds, so that a connection can queue only a few hundred scrapes.
   if (!workers_->try_submit(client, kMetricsWorkBytes, kMetricsWorkBytes, render)) {
     exchange->respond(error_response(service::overloaded()));
   }
 }
 
-// Wanted most where there is no room for answers: then all who ask share.
+// Metrics matter most when the node is overloaded. So if the budget for unread responses is exhausted, the
+// scrape is not rejected, and all scrapers share one recent copy of the body.
 Response Router::render_metrics(const HttpCounts& counts) {
   Response response = text(200, "text/plain; version=0.0.4; charset=utf-8",
                            to_->metrics.render(to_->node.status(), to_->service.load(), counts));

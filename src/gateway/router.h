@@ -1,6 +1,6 @@
-// Router: what a request asks for, and who answers it: the API, the state of the node, the page. The rules of
-// HTTP that all share are here: names, origins, methods. Private to gateway. Owned by: the gateway. Its
-// thread alone.
+// Router dispatches each HTTP request to the API, the health checks, the metrics, a file download or the web
+// app. It also applies the checks that these share: the Host and Origin headers, and the HTTP method. Used
+// only on the network thread, except where a method says otherwise.
 #pragma once
 
 #include <chrono>
@@ -31,23 +31,23 @@
 
 namespace parley::gateway {
 
-// All outlive the router.
+// The parts of the node to which the router dispatches. They must outlive the router.
 struct RoutedTo {
   service::Service& service;
   const node::ChatNode& node;
   Metrics& metrics;
   std::function<HttpCounts()> http_counts;
-  std::vector<base::WebAddress> own;  // where this node is found
+  std::vector<base::WebAddress> own;  // This node's listening and advertised addresses.
 };
 
 class Router final : public RequestHandler {
  public:
   Router(const GatewayOptions& options, std::shared_ptr<Loop> loop);
 
-  // Until then only the node's health is told; everything else waits.
+  // Starts serving. Before this call only health checks are answered, and all other requests are queued.
   void serve(const RoutedTo& to);
   [[nodiscard]] Health& health() { return *health_; }
-  // No worker uses the service once this has returned. Must not be called on the gateway's thread.
+  // No worker uses the service once this has returned. Must not be called on the network thread.
   void stop_workers() { workers_->stop(); }
 
   // RequestHandler
@@ -65,8 +65,7 @@ class Router final : public RequestHandler {
   [[nodiscard]] std::shared_ptr<service::Outbox> begin_stream(const std::shared_ptr<Exchange>& exchange,
                                                               const Called& called,
                                                               const std::optional<node::Deadline>& deadline);
-  // Calls `done` with the request's protobuf bytes: at once if the message is small, and otherwise on a
-  // worker.
+  // Calls `done` with the request's protobuf bytes: immediately if the message is small, else on a worker.
   template <class Done>
   void decode(const Exchange& exchange, const Called& called, Request& request, node::Deadline deadline,
               Done done);
@@ -82,16 +81,18 @@ class Router final : public RequestHandler {
   const GatewayOptions options_;
   const std::shared_ptr<Loop> loop_;
   std::optional<RoutedTo> to_;
-  std::vector<std::pair<std::weak_ptr<Exchange>, Request>> waiting_;  // for it
-  std::size_t waiting_bytes_ = 0;                                     // of all that have come so
+  // Requests that are queued until serve().
+  std::vector<std::pair<std::weak_ptr<Exchange>, Request>> waiting_;
+  // The total body size of all requests that have arrived before serve(), including rejected ones.
+  std::size_t waiting_bytes_ = 0;
   const std::shared_ptr<Health> health_;
   Reflection reflection_;
-  std::optional<Downloads> downloads_;  // since serve()
-  std::optional<Origins> origins_;      // the same
+  std::optional<Downloads> downloads_;  // Set by serve().
+  std::optional<Origins> origins_;      // Set by serve().
   std::chrono::steady_clock::time_point origins_good_until_;
   const std::shared_ptr<EventEncoder> events_ = std::make_shared<EventEncoder>();
   Page page_{embedded_page()};
-  SharedPage crowded_metrics_;  // used by the worker that renders the metrics
+  SharedPage crowded_metrics_;  // Used only by the worker that renders the metrics.
   bool has_told_of_proxy_ = false;
   const std::shared_ptr<WorkerPool> workers_;
 };

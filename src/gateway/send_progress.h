@@ -1,7 +1,7 @@
 // SendProgress detects a client that reads slowly but steadily. A socket can stay unwritable for a long time
 // while such a client reads, because the kernel reports free space only after much of its queue has drained.
 // So while a backlog exists, the connection samples how many bytes the client has acknowledged.
-// Private to gateway. Each connection owns one, and uses it on the gateway's thread.
+// Used only on the network thread.
 #pragma once
 
 #include <chrono>

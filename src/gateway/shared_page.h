@@ -1,6 +1,6 @@
-// SharedPage: a page for when there is no room for answers. Whoever asks is given the same for a while: so
-// those who ask and do not read hold one for each while together, however many they are. Private to gateway.
-// Owned by: the router. Used by one thread.
+// SharedResponseCache lets all scrapers of /metrics share one response body while the budget for unread
+// responses is exhausted. It keeps each body for one second. Clients that never read therefore hold one body
+// per second between them, however many clients there are. Not thread-safe.
 #pragma once
 
 #include <chrono>
@@ -16,7 +16,7 @@ class SharedPage {
  public:
   using Time = std::chrono::steady_clock::time_point;
 
-  // The last one while it is young; else `fresh`, which is then the last.
+  // Returns the cached body if it is less than a second old. Otherwise caches and returns `fresh`.
   [[nodiscard]] SharedBytes take(std::string fresh, Time now) {
     if (!last_ || now >= good_until_) {
       last_ = std::make_shared<const std::string>(std::move(fresh));

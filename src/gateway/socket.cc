@@ -22,7 +22,7 @@ namespace {
 
 using boost::asio::posix::stream_descriptor;
 
-constexpr std::size_t kMaxBuffers = 16;  // of one write
+constexpr std::size_t kMaxBuffers = 16;  // The most buffers that one sendmsg() call takes.
 
 }  // namespace
 
@@ -64,7 +64,7 @@ base::Moved Socket::write_plaintext(std::span<const std::string_view> pieces) {
   std::array<iovec, kMaxBuffers> buffers{};
   const std::size_t count = std::min(pieces.size(), kMaxBuffers);
   for (std::size_t i = 0; i < count; ++i) {
-    // NOLINTNEXTLINE(cppcoreguidelines-pro-type-const-cast): the system's interface; it only reads them
+    // NOLINTNEXTLINE(cppcoreguidelines-pro-type-const-cast): iovec is non-const, but sendmsg() only reads
     buffers.at(i) = {const_cast<char*>(pieces[i].data()), pieces[i].size()};
   }
   msghdr message{};
@@ -135,7 +135,7 @@ bool Socket::end_sending() {
 }
 
 void Socket::close() {
-  tls_.reset();  // it knows the socket's number, which the next one gets
+  tls_.reset();  // The TLS stream holds the descriptor number, which the next socket may reuse.
   boost::system::error_code ignored;
   descriptor_->file.close(ignored);
 }

@@ -1,5 +1,5 @@
-// Socket: the bytes of one connection, in and out, in clear or over TLS. Nothing blocks. Private to gateway.
-// Owned by: its connection. The loop's thread alone.
+// Socket reads and writes the bytes of one connection, in plaintext or over TLS. No method blocks. Used only
+// on the network thread.
 #pragma once
 
 #include <cstddef>
@@ -18,43 +18,45 @@ namespace parley::gateway {
 
 class Socket {
  public:
-  // `descriptor`: connected and non-blocking; it is taken over.
+  // Takes ownership of `descriptor`, a non-blocking socket that is connected or connecting.
   Socket(Loop& loop, int descriptor);
   ~Socket();
   Socket(const Socket&) = delete;
   Socket& operator=(const Socket&) = delete;
 
-  // All that follows goes over TLS, once tls()->shake_hands() is done.
+  // These switch the socket to TLS, as the server or as the client. The caller must complete
+  // tls()->handshake() before it reads or writes.
   void accept_tls(const tls::Context& context);
   void dial_tls(const tls::Context& context);
-  // None: in clear.
+  // Returns null for a plaintext connection.
   [[nodiscard]] tls::Stream* tls() const { return tls_.get(); }
-  // What has come, as it is on the wire; it stays there.
+  // Copies received bytes without consuming or decrypting them.
   [[nodiscard]] base::Moved peek(std::span<char> into);
 
   [[nodiscard]] base::Moved read(std::span<char> into);
-  // Some of the first of them, in order. What is not taken is what the next call begins with.
+  // Writes a prefix of the concatenated `pieces`. The next call must begin with the bytes that were not
+  // written.
   [[nodiscard]] base::Moved write(std::span<const std::string_view> pieces);
 
   // The state of the bytes that write() has accepted. TLS overhead is counted as queued, so the figures are
   // approximate. A rise in `acknowledged_bytes` still means that the other end received data.
   struct Delivery {
     std::int64_t acknowledged_bytes = 0;
-    std::int64_t queued_bytes = 0;  // in the kernel: unsent, or sent and not acknowledged
+    std::int64_t queued_bytes = 0;  // Still in the kernel: unsent, or sent and not acknowledged.
   };
   [[nodiscard]] Delivery delivery() const;
   // Makes write() accept no more data while the kernel holds this many unsent bytes (TCP_NOTSENT_LOWAT).
   void limit_unsent_bytes(int size_bytes);
 
-  // Calls once, when there is something to read, or room to write; never after close().
+  // These call `callback` once, when the socket is readable or writable. close() cancels the wait.
   void when_readable(std::function<void()> then);
   void when_writable(std::function<void()> then);
 
-  // Of one that was on its way: it has arrived.
+  // Returns true if a non-blocking connect has succeeded.
   [[nodiscard]] bool is_connected() const;
-  // The other end's address, for the log.
+  // Returns the numeric IP address of the other end, or "an unknown address".
   [[nodiscard]] std::string other_host() const;
-  // Nothing more is written; what the other end says can still be read. False: it has gone.
+  // Shuts down the sending side. Reading remains possible. Returns false if the connection is already broken.
   [[nodiscard]] bool end_sending();
   void close();
 

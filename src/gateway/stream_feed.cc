@@ -7,12 +7,12 @@
 namespace parley::gateway {
 namespace {
 
-constexpr std::size_t kFillBytes = 64UL * 1024;  // taken from a stream's queue at a time
+constexpr std::size_t kFillBytes = 64UL * 1024;  // fill() stops after moving this much from the outbox.
 
 }  // namespace
 
 StreamFeed::~StreamFeed() {
-  handle_.reset();  // whoever feeds it, first
+  handle_.reset();  // Stop the producer before closing its outbox.
   start_.outbox->close();
 }
 
@@ -24,7 +24,8 @@ void StreamFeed::keep(std::unique_ptr<service::StreamHandle> handle) {
 
 void StreamFeed::fill(Outgoing& out) {
   std::size_t size_bytes = 0;
-  // Without room one at a time, so that a stream holds no more than it always may.
+  // While the budget for unread responses is exhausted, move only one message at a time. That keeps the
+  // stream within the small allowance that every stream has regardless of the budget.
   while (size_bytes < kFillBytes && (size_bytes == 0 || !answers_.is_used_up(false))) {
     const auto added_bytes = next(out);
     if (!added_bytes) {
@@ -78,7 +79,7 @@ void StreamFeed::add(Outgoing& out, SharedBytes chunk, service::AnswerCharge cha
 void StreamFeed::on_wake(bool is_blocked, Time now) {
   start_.outbox->awake();
   if (is_blocked && !cut_off_at_ && start_.outbox->is_cut_off()) {
-    cut_off_at_ = now + limits_.cut_off_grace;  // not even the reason can be written now
+    cut_off_at_ = now + limits_.cut_off_grace;  // Even the final error cannot be written now.
   }
 }
 

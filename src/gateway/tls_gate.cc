@@ -7,7 +7,8 @@
 
 namespace parley::gateway {
 
-// A connection until it is known what it speaks. One that says nothing costs nothing of OpenSSL's.
+// A connection whose handshake has not finished. OpenSSL state is allocated only after the first byte
+// arrives, so a silent connection is cheap.
 class TlsGate::Arrival final : public ClientConnection, public std::enable_shared_from_this<Arrival> {
  public:
   Arrival(TlsGate& gate, Accepted accepted)
@@ -75,7 +76,7 @@ class TlsGate::Arrival final : public ClientConnection, public std::enable_share
 
   TlsGate& gate_;
   Accepted accepted_;
-  const std::string host_;  // not to be had once it has gone
+  const std::string host_;  // Saved early, because the address is unavailable after a disconnect.
   const Time closed_at_;
 };
 

@@ -8,7 +8,7 @@
 namespace parley::gateway {
 namespace {
 
-// An answer in protobuf is only copied, which is cheap at any size.
+// A protobuf response is only copied, which is cheap at any size.
 std::size_t encoding_work_bytes(const base::Result<service::Answer>& result, Codec codec) {
   if (!result) {
     return result.error().message.size();
@@ -38,7 +38,7 @@ void UnaryCall::answer(base::Result<service::Answer> result) {
     });
     return;
   }
-  // The service's budget for answers bounds how many of these can wait.
+  // The service's budget for unread responses bounds how many of these jobs can wait.
   workers_->submit(client_, work_bytes, [self = shared_from_this(), result = std::move(result)]() mutable {
     if (!self->exchange_.expired()) {
       self->post([self, response = self->encode(std::move(result))]() mutable {

@@ -1,6 +1,7 @@
-// UnaryCall carries the answer of one unary call back to its connection. The answer may arise on any thread.
-// It is encoded on the network thread if that is cheap, and on a worker otherwise. The call is shared by
-// whatever is still working on it, and may outlive its connection and the gateway. Thread-safe.
+// UnaryCall carries the response of one unary call back to its connection. The service may produce the
+// response on any thread. It is encoded on the network thread if that is cheap, and on a worker otherwise.
+// The tasks that work on the call share ownership of it, so it may outlive its connection and the gateway.
+// Thread-safe.
 #pragma once
 
 #include <functional>
@@ -17,7 +18,7 @@
 
 namespace parley::gateway {
 
-// What is called, in which protocol, and the origin whose page may see the answer.
+// The method and dialect of a call, and the origin for its CORS header (empty if it needs none).
 struct Called {
   const Callee& callee;
   Dialect dialect;
@@ -38,7 +39,7 @@ class UnaryCall final : public service::Executor, public std::enable_shared_from
 
  private:
   [[nodiscard]] Response encode(base::Result<service::Answer> result) const;
-  void respond(Response response) const;
+  void respond(Response response) const;  // For the network thread only.
 
   const std::weak_ptr<Exchange> exchange_;
   const ClientId client_;

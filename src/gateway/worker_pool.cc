@@ -93,7 +93,7 @@ void WorkerPool::run(Worker& worker, const SizeClass& size_class) {
     lock.unlock();
     const auto began = std::chrono::steady_clock::now();
     job.task();
-    job.task = nullptr;  // its destructor may submit another job, so the lock must not be held
+    job.task = nullptr;  // The task's destructor may submit another job, so the lock must not be held.
     const auto took = std::chrono::steady_clock::now() - began;
     lock.lock();
     worker.jobs.finish(took);
@@ -112,7 +112,7 @@ void WorkerPool::stop() {
     if (worker.thread.joinable()) {
       worker.thread.join();
     }
-    worker.jobs = {};  // no other thread uses the queue of a worker that has stopped
+    worker.jobs = {};  // No other thread uses the queue of a worker that has stopped.
   }
 }
 

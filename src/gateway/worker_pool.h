@@ -1,5 +1,5 @@
 // WorkerPool runs the work for clients that would take too long on the network thread: inflating and parsing
-// large requests, and encoding large answers.
+// large requests, and encoding large responses.
 //
 // A job cannot be interrupted, and the most expensive request takes half a second. So jobs are sorted into
 // size classes, each with its own thread and FairQueue, and a job only ever waits for jobs of similar size.
@@ -41,7 +41,8 @@ class WorkerPool {
   // Returns false if the client, or the size class as a whole, has too much waiting. `held_bytes` is the
   // memory that the task holds while it waits.
   [[nodiscard]] bool try_submit(ClientId client, std::size_t work_bytes, std::size_t held_bytes, Task task);
-  // For a task that must not be refused, and whose memory is limited elsewhere.
+  // Queues a task regardless of the limits. For a task that must not be rejected, and whose memory is limited
+  // elsewhere.
   void submit(ClientId client, std::size_t work_bytes, Task task);
 
   // Waits for the running jobs. Waiting jobs, and any submitted later, are destroyed without running.
@@ -54,9 +55,9 @@ class WorkerPool {
     const char* thread_name;
   };
   static constexpr std::array<SizeClass, 3> kSizeClasses = {{
-      {32UL * 1024, 0, "work-small"},                               // a long message, a page of messages
-      {512UL * 1024, 5, "work-medium"},                             // a chunk of a file
-      {std::numeric_limits<std::size_t>::max(), 10, "work-large"},  // an import, the largest pages
+      {32UL * 1024, 0, "work-small"},                               // A long message, or a page of messages.
+      {512UL * 1024, 5, "work-medium"},                             // A chunk of a file.
+      {std::numeric_limits<std::size_t>::max(), 10, "work-large"},  // An import, or the largest pages.
   }};
 
   struct Job {
@@ -65,7 +66,7 @@ class WorkerPool {
     Task task;
   };
   struct Worker {
-    std::mutex mutex;  // guards all but `thread`
+    std::mutex mutex;  // Guards all fields except `thread`.
     std::condition_variable wake;
     FairQueue<Job> jobs;
     std::size_t held_bytes = 0;
@@ -75,7 +76,7 @@ class WorkerPool {
   };
 
   [[nodiscard]] static std::size_t class_of(std::size_t work_bytes);
-  // Both need the worker's mutex.
+  // The caller of these two methods must hold the worker's mutex.
   [[nodiscard]] bool try_reserve(Worker& worker, ClientId client, std::size_t held_bytes) const;
   static void release(Worker& worker, const Job& job);
   static void run(Worker& worker, const SizeClass& size_class);
