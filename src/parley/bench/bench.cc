@@ -43,7 +43,8 @@ std::optional<base::Error> find_failure(const BenchReport& report) {
   return std::nullopt;
 }
 
-// A profile of its own, so that people keep the session that they have.
+// Reports the accounts that could not be deleted, and the commands that delete them. Those commands use a
+// separate profile, so that they do not replace the user's own session.
 void tell_left(const Session& session, const std::vector<load::AccountLeft>& left, bool is_done) {
   std::string names;
   for (const load::AccountLeft& account : left) {
@@ -78,7 +79,7 @@ ExitCode run_bench(Session& session, const BenchOptions& options) {
     print_trouble(
         "only one address is known, so nothing goes on while it is down; name all nodes with --servers");
   }
-  // Until the accounts are gone, no signal ends the program by itself, nor does a reader who has left.
+  // Block these signals until the accounts are deleted. This includes SIGPIPE from a closed output pipe.
   const Signals held({SIGINT, SIGTERM, SIGHUP, SIGPIPE});
   Ground ground(session);
   std::optional<base::Error> failure;
@@ -94,11 +95,13 @@ ExitCode run_bench(Session& session, const BenchOptions& options) {
       failure = report ? find_failure(*report) : std::optional(report.error());
     }
   }
-  // There are several to delete, and a busy cluster takes its time over passwords.
+  // Allow extra time, because each deletion checks a password, which is slow on a busy cluster.
   if (const auto left = ground.clear(3 * session.timeout()); !left.empty()) {
     tell_left(session, left, !failure);
   }
-  const ExitCode code = failure ? session.fail(*failure) : ExitCode::done;  // scripts read the last line
+  // Print the failure last, because scripts read the last line of standard error.
+  const ExitCode code = failure ? session.fail(*failure) : ExitCode::done;
+  // Discard pending signals, which would terminate the process when they are unblocked.
   while (held.take()) {
   }
   return code;

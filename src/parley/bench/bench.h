@@ -1,5 +1,7 @@
-// `parley bench`: loads a running cluster with accounts of its own, says what that showed, and takes the
-// accounts away again, however it ends. Owned by: nobody. The main thread.
+// Runs `parley bench`: creates temporary accounts on a running cluster, generates load with them and prints a
+// report. It deletes the accounts afterwards, also after a failure or an interrupt.
+//
+// Used only on the main thread.
 #pragma once
 
 #include "parley/bench/options.h"

@@ -8,11 +8,13 @@
 namespace parley::cli {
 namespace {
 
-// Each costs the nodes two checks of a password. Clients share them, which changes no figure.
+// Few accounts, because each costs the nodes two password hashes. Sharing them between the clients does not
+// affect the results.
 constexpr std::size_t kBenchAccounts = 4;
-// Where nobody is there, the accounts stay until somebody is.
+// The deletion gives up after all servers have refused connections for this long.
 constexpr std::chrono::milliseconds kNobodyAnswers{1'000};
-// By then people have read that accounts are being deleted: who interrupts that means it.
+// Signals are ignored for this long after the deletion starts. By then the user has seen the progress line,
+// so a further Ctrl-C is deliberate.
 constexpr std::chrono::milliseconds kSeen{2'000};
 
 client::ClientOptions without_session(client::ClientOptions options) {

@@ -1,5 +1,7 @@
-// Ground: what a bench stands on: accounts of its own in the cluster, and what it knows of the nodes. Owned
-// by: run_bench(). The main thread.
+// BenchFixture sets up and removes the temporary accounts that a benchmark uses, and finds the cluster's
+// nodes.
+//
+// Used only on the main thread.
 #pragma once
 
 #include <chrono>
@@ -21,14 +23,14 @@ class Ground {
   explicit Ground(const Session& session);
 
   [[nodiscard]] std::optional<base::Error> make(const client::CallOptions& call);
-  // Deletes the accounts, with all that they have written. Returns those that may be there still when
-  // `patience` is over, or somebody has interrupted this too.
+  // Deletes the accounts and their messages. Returns the accounts that may still exist because `timeout`
+  // expired or the user interrupted the deletion.
   [[nodiscard]] std::vector<load::AccountLeft> clear(std::chrono::milliseconds patience);
 
-  // Of the nodes that were named, with a session of the first account.
+  // Options for the servers that the user named. After set_up(), they hold the first account's token.
   [[nodiscard]] const client::ClientOptions& client_options() const { return client_options_; }
   [[nodiscard]] std::vector<load::Account> accounts() const { return accounts_.all(); }
-  // All nodes of the cluster, as they announce themselves.
+  // The advertised client addresses of all nodes of the cluster.
   [[nodiscard]] const std::vector<base::Address>& nodes() const { return nodes_; }
 
  private:

@@ -18,27 +18,29 @@ using std::chrono::milliseconds;
 using std::chrono::steady_clock;
 
 constexpr std::size_t kClients = 64;
-// At a steady rate a client is only room for an operation that is under way.
+// The number of clients at a fixed rate. There it only limits how many operations can be in progress.
 constexpr std::size_t kMostUnderWay = 4'096;
 constexpr milliseconds kSlice{50};
 constexpr milliseconds kMetricsPatience{5'000};
-constexpr milliseconds kNotable{5};  // a gap that a change of leader may have caused
-constexpr std::size_t kPage = 20;    // that a read reads
-// For what nodes still have to say when it is over: who leads, and after Ctrl-C also events on their way.
+// Gaps from this length on are kept, because a change of leader may have caused them.
+constexpr milliseconds kNotable{5};
+constexpr std::size_t kPage = 20;  // The number of messages that one read fetches.
+// How long to wait at the end for the leader's identity, and after Ctrl-C also for metrics and pending
+// events.
 constexpr milliseconds kLastWord{1'000};
-// After Ctrl-C, for operations under way: time enough for an attempt at another node.
+// How long operations in progress may continue after Ctrl-C. This is enough for one attempt at another node.
 constexpr milliseconds kLastAnswers{3'000};
 
 std::chrono::nanoseconds to_nanoseconds(double seconds) {
   return std::chrono::duration_cast<std::chrono::nanoseconds>(std::chrono::duration<double>(seconds));
 }
 
-// "6,712 a second, p99 30.1 ms, 0 errors", anew each second.
+// Produces the progress text, such as "6,712 a second, p99 30.1 ms, 0 errors", once a second.
 class LiveLine {
  public:
   explicit LiveLine(steady_clock::time_point began) : since_(began) {}
 
-  // Nothing: it stays as it is.
+  // Returns the new text, or nullopt if less than a second has passed since the last one.
   std::optional<std::string> next(const load::Figures& figures, steady_clock::time_point now) {
     const std::chrono::duration<double> past = now - since_;
     if (past < std::chrono::seconds(1)) {
@@ -90,7 +92,8 @@ std::optional<base::Error> Measurement::write_first_messages() const {
   options.clients = kClients;
   options.rate_per_s.reset();
   options.reads_percent = 0;
-  // Whom each is for is chance: with twice as many hardly a conversation has less than a page.
+  // Recipients are chosen at random. With two pages per conversation on average, almost every conversation
+  // gets a full page.
   options.most_operations = 2 * kPage * accounts * (accounts - 1) / 2;
   load::Load load(std::move(options));
   load::Figures figures(steady_clock::now());
@@ -213,7 +216,8 @@ void Measurement::measure(load::Load& load, BenchReport& report) {
   report.cpu = load::cpu_time_between(cpu_before.get(), cpu_after.get());
 }
 
-// What was begun in time belongs to it, however long it takes: only its rate is over.
+// Waits for the operations that are still in progress. Their latencies and errors are included in the report,
+// however long they take, but they do not count towards the throughput.
 void Measurement::finish(load::Load& load, BenchReport& report) const {
   load::Figures late(steady_clock::now());
   progress_.set("waiting for the last answers");
@@ -241,8 +245,8 @@ void Measurement::finish(load::Load& load, BenchReport& report) const {
 }
 
 WatchReport Measurement::watch_report() const {
-  // A node that is frozen is no reason to say that the cluster has lost something: its watches get their time
-  // to go on elsewhere.
+  // Wait long enough for the watches at a frozen node to time out and resume at another node. Otherwise their
+  // events would wrongly be reported as missing.
   const Time deadline = steady_clock::now() + std::max(is_interrupted() ? kLastWord : session_.timeout(),
                                                        load::kMostSilence + 2 * kLastWord);
   while (!watchers_->wait_delivered(kSlice) && steady_clock::now() < deadline) {

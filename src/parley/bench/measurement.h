@@ -1,5 +1,7 @@
-// Measurement: one load on the cluster, from its first operation to what it has shown. Owned by: run_bench().
-// The main thread.
+// Measurement runs one benchmark: preparation, warm-up, the measured interval, and the wait for the last
+// responses. It collects the results in a BenchReport.
+//
+// Used only on the main thread.
 #pragma once
 
 #include <chrono>
@@ -27,7 +29,8 @@ class Measurement {
  public:
   Measurement(const Session& session, const BenchOptions& options, const Ground& ground, Progress& progress);
 
-  // Ctrl-C ends it early, with what there is by then. An error: nothing could be measured.
+  // Ctrl-C ends the measured interval early, and the report covers the time until then. Returns an error if
+  // nothing could be measured.
   [[nodiscard]] std::expected<BenchReport, base::Error> run();
 
  private:
@@ -35,13 +38,13 @@ class Measurement {
 
   [[nodiscard]] load::LoadOptions load_options() const;
   [[nodiscard]] bool is_interrupted() const;
-  // So that there is a page to read.
+  // Fills the conversations before a benchmark with reads, so that each read returns a full page.
   [[nodiscard]] std::optional<base::Error> write_first_messages() const;
   [[nodiscard]] std::optional<base::Error> open_watches();
-  // In slices, with something to do after each.
+  // Runs the load until `end` or an interrupt, in short time slices, and calls `after_slice` after each.
   void load_until(load::Load& load, Time end, load::Figures& figures,
                   const std::function<void()>& after_slice) const;
-  // The stretch that counts.
+  // Runs the measured interval, which follows the warm-up.
   void measure(load::Load& load, BenchReport& report);
   void finish(load::Load& load, BenchReport& report) const;
   [[nodiscard]] WatchReport watch_report() const;
@@ -52,7 +55,7 @@ class Measurement {
   const Ground& ground_;
   Progress& progress_;
   std::unique_ptr<load::Watchers> watchers_;
-  std::size_t lost_before_ = 0;  // nodes, by watches, until what counts began
+  std::size_t lost_before_ = 0;  // How often watches had lost their node before the measured interval began.
 };
 
 }  // namespace parley::cli

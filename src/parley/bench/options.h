@@ -1,4 +1,4 @@
-// What was asked of `parley bench`. Owned by: its command, a value.
+// The parsed options of `parley bench`.
 #pragma once
 
 #include <cstdint>
@@ -10,16 +10,16 @@ enum class BenchKind : std::uint8_t { send, read, mix, watch, failover };
 
 struct BenchOptions {
   BenchKind kind = BenchKind::send;
-  std::string name;           // "send"
-  std::uint64_t clients = 0;  // 0: as many as this kind of load needs
-  double rate_per_s = 0;      // 0: each client begins when its last operation has ended
-  double seconds = 10;        // 0: until somebody ends it
+  std::string name;           // The subcommand, such as "send".
+  std::uint64_t clients = 0;  // Zero selects the default for this kind of load.
+  double rate_per_s = 0;      // If zero, each client starts an operation as soon as its last one has ended.
+  double seconds = 10;        // If zero, the benchmark runs until it is interrupted.
   double warmup_seconds = 2;
   std::uint64_t body_size_bytes = 200;
   std::uint64_t reads_percent = 0;
   bool stale = false;
   std::uint64_t watchers = 100;
-  double over_ms = 50;  // outages that are told
+  double over_ms = 50;  // `bench failover` reports gaps of at least this length.
 };
 
 }  // namespace parley::cli

@@ -12,9 +12,10 @@ using std::chrono::milliseconds;
 using std::chrono::steady_clock;
 using std::chrono::system_clock;
 
-// So much later every node that answers knows who leads, and not who led.
+// This long after a gap or a change of leader, every responding node is assumed to know the current leader.
 constexpr milliseconds kSettled{500};
-// A follower may name the old leader a moment after the new one has begun.
+// A follower may still report the old leader shortly after the new one has taken over. Gaps this close to a
+// change of leader are therefore attributed to it.
 constexpr milliseconds kNews{200};
 constexpr std::chrono::seconds kForgotten{10};
 
@@ -26,7 +27,8 @@ system_clock::time_point wall_time(steady_clock::time_point time) {
 
 void Outages::add(const std::vector<load::Gap>& gaps) { gaps_.insert(gaps_.end(), gaps.begin(), gaps.end()); }
 
-// The longest gap around it is taken to be its own, and shorter ones a part of the same.
+// Turns the pending change of leader into an outage whose gap is the longest one near the change. The shorter
+// gaps near the change are dropped, as parts of the same outage.
 Outage Outages::take_change() {
   Outage outage{.gap = {.from = change_->to, .to = change_->to},
                 .leader_before = change_->leader_before,
@@ -56,7 +58,7 @@ std::vector<Outage> Outages::take(const std::optional<load::Leadership>& latest,
   leader_ = latest;
   if (change_) {
     if (change_->to + kSettled > latest->asked || open.length() >= over_) {
-      return told;  // its gap may not be over
+      return told;  // The gap that belongs to this change may not have ended yet.
     }
     told.push_back(take_change());
   }

@@ -1,6 +1,8 @@
-// Outages: what a person is told while nodes fail under a load: how long nothing was acknowledged, and
-// who led before and after. A change of leader is told however short the gap was. Knows no clock. Owned by: a
-// Measurement. Its thread.
+// OutageDetector produces the outages that `parley bench failover` reports. It matches the gaps between
+// acknowledgements with the changes of leader. A gap is reported if it is long enough, and a change of leader
+// is always reported. The detector reads no clock.
+//
+// Not thread-safe.
 #pragma once
 
 #include <chrono>
@@ -16,7 +18,7 @@ namespace parley::cli {
 
 struct Outage {
   load::Gap gap;
-  std::uint32_t leader_before = 0;  // 0: not known
+  std::uint32_t leader_before = 0;  // Zero if unknown.
   std::uint32_t leader_after = 0;
   bool is_over = true;
   bool operator==(const Outage&) const = default;
@@ -26,18 +28,20 @@ class Outages {
  public:
   using Time = std::chrono::steady_clock::time_point;
 
-  // Shorter gaps are worth a word only where the leader changed.
+  // A gap shorter than `min_gap` is reported only together with a change of leader.
   explicit Outages(std::chrono::nanoseconds over) : over_(over) {}
 
   void add(const std::vector<load::Gap>& gaps);
-  // What can be told now that a node has said this. `open`: since the last acknowledgement.
+  // Takes the latest observation of the leader, and returns the outages that are now complete and were not
+  // returned before. `open_gap` is the current gap since the last acknowledgement.
   [[nodiscard]] std::vector<Outage> take(const std::optional<load::Leadership>& latest,
                                          const load::Gap& open);
-  // The rest, at the end.
+  // Returns all remaining outages at the end of the benchmark, including one that is still in progress.
   [[nodiscard]] std::vector<Outage> finish(const load::Gap& open);
 
  private:
-  // From the last word of the old leader to the first of the newest.
+  // A change of leader, which took place between the last observation of the old leader (`from`) and the
+  // first observation of the newest leader (`to`).
   struct Change {
     std::uint32_t leader_before = 0;
     Time from;
@@ -46,12 +50,12 @@ class Outages {
   [[nodiscard]] Outage take_change();
 
   const std::chrono::nanoseconds over_;
-  std::vector<load::Gap> gaps_;  // not told yet
+  std::vector<load::Gap> gaps_;  // Gaps that have not been reported yet.
   std::optional<load::Leadership> leader_;
-  std::optional<Change> change_;  // not told yet
+  std::optional<Change> change_;  // A change that has not been reported yet.
 };
 
-// "no answer for 31 ms; node 2 led, now node 1 does"
+// Returns a line such as "21:40:03  no answer for 31 ms, node 2 led, now node 1".
 [[nodiscard]] std::string describe(const Outage& outage);
 [[nodiscard]] std::string to_json(const Outage& outage);
 

@@ -7,7 +7,7 @@
 namespace parley::cli {
 namespace {
 
-// As it is rounded: 9.996 has three digits as 10.0.
+// The thresholds allow for rounding: 9.996 must become "10.0" and not "10.00".
 std::string three_digits(double value) {
   const int decimals = value < 9.995 ? 2 : value < 99.95 ? 1 : 0;
   return fmt::format("{:.{}f}", value, decimals);

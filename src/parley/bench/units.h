@@ -1,4 +1,4 @@
-// Figures as people read them. Owned by: nobody. Any thread.
+// Formats durations, counts and rates for the benchmark's output.
 #pragma once
 
 #include <chrono>
@@ -8,11 +8,11 @@
 namespace parley::cli {
 
 [[nodiscard]] double to_ms(std::chrono::nanoseconds duration);
-// Three digits: "8.92 ms", "42.1 ms", "312 ms", "1.25 s".
+// Formats a duration with three digits: "8.92 ms", "42.1 ms", "312 ms", "1.25 s".
 [[nodiscard]] std::string duration_text(std::chrono::nanoseconds duration);
-// "6,712"
+// Formats a count with thousands separators: "6,712".
 [[nodiscard]] std::string count_text(std::uint64_t count);
-// The same, with one digit behind the point where there are few: "3.4"
+// Like format_count(), but a rate below 100 gets one decimal place: "3.4".
 [[nodiscard]] std::string rate_text(double per_s);
 
 }  // namespace parley::cli

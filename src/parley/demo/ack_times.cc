@@ -10,7 +10,8 @@ constexpr std::chrono::minutes kKept{2};
 }  // namespace
 
 void AckTimes::add(Time time) {
-  // Several threads took their times before they came here.
+  // Threads read the clock before they take the lock, so times can arrive out of order. Keep the deque
+  // sorted.
   times_.push_back(times_.empty() ? time : std::max(time, times_.back()));
   while (times_.front() + kKept < time) {
     times_.pop_front();

@@ -1,5 +1,7 @@
-// AckTimes: when writes were acknowledged: how many in each tenth of a second, and how long nothing was.
-// A value. Owned by: Talk, which guards it.
+// AckTimes records when writes were acknowledged. It yields the counts for the demo's chart, and the longest
+// gap between acknowledgements.
+//
+// Not thread-safe. Workload guards its instance with a mutex.
 #pragma once
 
 #include <chrono>
@@ -12,24 +14,25 @@ namespace parley::demo {
 
 using Time = std::chrono::steady_clock::time_point;
 
-// One column of the strip chart.
+// The time that one column of the strip chart covers.
 inline constexpr std::chrono::milliseconds kColumn{100};
 
-// Which column a moment falls into; columns never move.
+// Returns the number of the column that contains `time`. The number does not change as the chart scrolls.
 [[nodiscard]] constexpr std::int64_t column_of(Time time) { return time.time_since_epoch() / kColumn; }
 
 class AckTimes {
  public:
   void add(Time time);
 
-  // The newest `count` columns that are over at `now`, oldest first.
+  // Returns the acknowledgement counts of the last `count` columns that are complete at `now`, oldest first.
   [[nodiscard]] std::vector<std::uint32_t> columns(Time now, std::size_t count) const;
-  // The longest time without an acknowledgement that lies between `from` and `to`, at least in part.
+  // Returns the longest gap between acknowledgements that overlaps the interval from `from` to `to`. A gap
+  // may start before `from`, but is measured only up to `to`.
   [[nodiscard]] std::chrono::milliseconds longest_silence(Time from, Time to) const;
   [[nodiscard]] std::size_t count_since(Time from) const;
 
  private:
-  std::deque<Time> times_;  // rising, of the last two minutes
+  std::deque<Time> times_;  // The last two minutes, in ascending order.
 };
 
 }  // namespace parley::demo

@@ -62,8 +62,8 @@ std::string name_of(Act act) {
   base::stop_process("an act is one of its enumerators");
 }
 
-// Where nobody was pointed at: `kill another` and `wipe` take one that does not lead, `freeze` and `cut off`
-// the leader, since that is what people notice elsewhere.
+// Returns the node to act on. If the user has selected none, kill_another and wipe take a node that is not
+// the leader. freeze and cut_off take the leader, because its failure has the most visible effect.
 std::expected<int, std::string> Acts::target(Act act, const Statuses& statuses, int chosen) const {
   const int leader = leader_of(statuses);
   if (chosen != 0 && act != Act::kill_leader) {
@@ -140,7 +140,8 @@ std::expected<Event, std::string> Acts::bring_back(int chosen, Time now) {
       .time = now, .text = fmt::format("{} node {} again", what, node), .mark = fmt::format("back {}", node)};
 }
 
-// One after the other: what only a majority holds is gone with the disks of that majority.
+// Only one node may be without its data at a time. A write that only a majority has stored would be lost if
+// the disks of that majority were wiped together.
 std::expected<Event, std::string> Acts::wipe(const Statuses& statuses, int chosen, Time now) {
   if (const auto newcomer = votes_.newcomer()) {
     return std::unexpected(fmt::format("node {} has no vote yet; one disk after the other", *newcomer));

@@ -1,5 +1,7 @@
-// Acts: what a person can do to the cluster, and what it was called in the story. Owned by: Demo. The main
-// thread.
+// The actions that the user or the script can take on the demo's cluster, such as killing, freezing or adding
+// a node. ActionRunner chooses the target node, performs the action and describes it for the timeline.
+//
+// Used only on the main thread.
 #pragma once
 
 #include <cstdint>
@@ -27,15 +29,15 @@ enum class Act : std::uint8_t {
   quit
 };
 
-// The key that asks for it; nothing for other keys.
+// Returns the action that `key` triggers, or nullopt if it triggers none.
 [[nodiscard]] std::optional<Act> act_of(char key);
 [[nodiscard]] std::string name_of(Act act);
 
-// One line of the story.
+// One entry of the timeline.
 struct Event {
   Time time{};
-  std::string text;  // "killed node 3, the leader"
-  std::string mark;  // above the chart: "kill 3"; empty: none
+  std::string text;  // For example "killed node 3, the leader".
+  std::string mark;  // The label above the chart, such as "kill 3". May be empty.
   bool is_fault = false;
 };
 
@@ -43,10 +45,12 @@ class Acts {
  public:
   explicit Acts(Nodes& nodes) : nodes_(nodes) {}
 
-  // `chosen`: the node that a person pointed at, or 0. The error says why it cannot be done now.
+  // `selected` is the node that the user has selected, or zero. An error explains why the action is not
+  // possible now.
   [[nodiscard]] std::expected<Event, std::string> perform(Act act, const Statuses& statuses, int chosen,
                                                           Time now);
-  // Carries a restart of everything on, and looks after nodes that ended by themselves, and who votes.
+  // Call periodically. Continues a restart of all nodes, and returns events for nodes that exited
+  // unexpectedly and for changes to the set of voters.
   [[nodiscard]] std::vector<Event> tick(const Statuses& statuses, Time now);
   [[nodiscard]] bool is_restarting() const { return stopping_since_.has_value(); }
   [[nodiscard]] const Votes& votes() const { return votes_; }
@@ -61,7 +65,7 @@ class Acts {
 
   Nodes& nodes_;
   Votes votes_;
-  std::vector<int> away_;  // the one that went first is first
+  std::vector<int> away_;  // Nodes that are down, frozen or cut off, in the order in which they failed.
   std::optional<Time> stopping_since_;
 };
 

@@ -15,10 +15,11 @@
 namespace parley::demo {
 namespace {
 
-// Between fork and exec: only what is safe there. `parent`: whom it is to die with.
+// Runs in the child between fork and exec, so it may make only calls that are safe there. Arranges for the
+// child to be killed when `parent` dies.
 [[noreturn]] void become(char* const* argv, int output, pid_t parent) {
   ::prctl(PR_SET_PDEATHSIG, SIGKILL);
-  if (::getppid() != parent) {  // it had ended before the line above
+  if (::getppid() != parent) {  // The parent died before prctl() took effect.
     ::_exit(127);
   }
   ::setpgid(0, 0);
@@ -88,7 +89,7 @@ void Child::end() {
   }
 }
 
-// A child that was waited for is gone, and its id may be somebody else's.
+// Does nothing once the child has been reaped, because its process id may have been reused.
 void Child::send(int signal) const {
   if (id_ > 0 && !status_) {
     ::kill(id_, signal);

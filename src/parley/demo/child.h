@@ -1,5 +1,8 @@
-// Child: one process that was started here, addressed by its id alone; it dies with this program.
-// Owned by: Nodes. Started by the main thread only: it dies with the thread that started it.
+// ChildProcess owns one child process. Signals are sent only to its process id, and the kernel kills the
+// child if this program dies.
+//
+// Start children only on the main thread, because a child is also killed when the thread that started it
+// exits.
 #pragma once
 
 #include <sys/types.h>
@@ -14,33 +17,34 @@ namespace parley::demo {
 
 class Child {
  public:
-  // In a process group of its own, so that Ctrl-C is not for it. Output is appended to `log`.
+  // Starts the command in its own process group, so that Ctrl-C does not reach it. Its output is appended to
+  // `log`.
   [[nodiscard]] static std::expected<Child, std::string> start(const std::vector<std::string>& command,
                                                                const std::filesystem::path& log);
   Child(Child&& from) noexcept;
   Child& operator=(Child&& from) noexcept;
   Child(const Child&) = delete;
   Child& operator=(const Child&) = delete;
-  ~Child();  // SIGKILL, if it still runs, and waits for its end
+  ~Child();  // Kills the process if it is still running, and waits for it.
 
   void send(int signal) const;
-  // SIGSTOP, and waits until every thread of it has stopped, or it has ended: kill() alone only queues the
-  // signal.
+  // Sends SIGSTOP and waits until all threads of the process have stopped, or the process has exited. kill()
+  // alone only queues the signal.
   void freeze() const;
-  // Nothing while it runs; then its wait status. Does not wait.
+  // Returns the wait status if the process has exited, and otherwise nullopt. Does not block.
   [[nodiscard]] std::optional<int> ended();
-  // Waits for the end.
+  // Blocks until the process has exited, and returns its wait status.
   int wait();
   [[nodiscard]] pid_t id() const { return id_; }
 
  private:
   explicit Child(pid_t id) : id_(id) {}
   void end();
-  pid_t id_;  // -1: moved from
+  pid_t id_;  // -1 after a move.
   std::optional<int> status_;
 };
 
-// Runs a command to its end; its output goes nowhere. The error has its last words.
+// Runs a command and waits for it. Its output is included in the error if it fails, and otherwise discarded.
 [[nodiscard]] std::expected<void, std::string> run_command(const std::vector<std::string>& command);
 
 }  // namespace parley::demo

@@ -1,5 +1,5 @@
-// DataFolder: where the demo's nodes keep their data: a temporary folder, gone at the end, or one that a
-// person named, which stays. Owned by: run_demo.
+// DataFolder is the folder in which the demo's nodes keep their data. It is either a temporary folder, which
+// the destructor deletes, or the folder given with --data, which is kept.
 #pragma once
 
 #include <expected>
@@ -11,7 +11,7 @@ namespace parley::demo {
 
 class DataFolder {
  public:
-  // `named` empty: a temporary one. The error is for people.
+  // Creates a temporary folder if `named` is empty. An error is a message for the user.
   [[nodiscard]] static std::expected<DataFolder, std::string> open(const std::filesystem::path& named);
   DataFolder(DataFolder&& from) noexcept
       : path_(std::exchange(from.path_, {})),
@@ -23,9 +23,9 @@ class DataFolder {
   ~DataFolder();
 
   [[nodiscard]] const std::filesystem::path& path() const { return path_; }
-  // Of whom there is data; 0: it is new.
+  // Returns how many nodes have data here from an earlier run. Zero for a new folder.
   [[nodiscard]] int nodes() const { return nodes_; }
-  // Somebody will want to look into it.
+  // Keeps a temporary folder from being deleted, so that the user can inspect it.
   void keep() { is_temporary_ = false; }
   [[nodiscard]] bool is_kept() const { return !is_temporary_; }
 

@@ -38,6 +38,8 @@ constexpr std::chrono::seconds kSayFor{4};
 constexpr std::chrono::seconds kStopPatience{15};
 constexpr std::chrono::seconds kLearnPatience{60};
 
+// The phases of a demo, in order. `recovering` undoes all faults, and `verifying` checks the messages at
+// every node.
 enum class Phase : std::uint8_t { starting, talking, gathering, counting, stopping, over };
 
 template <class T>
@@ -95,14 +97,14 @@ class Demo {
   std::string said_;
   Time said_at_{};
   Time printed_at_{};
-  std::string trouble_;  // why it ended without a count
+  std::string trouble_;  // Why the demo was aborted, or the last unexpected node failure.
   std::optional<Verdict> verdict_;
   std::stop_source stop_;
   std::unique_ptr<Talk> talk_;
   std::unique_ptr<StatusPoller> poller_;
   std::future<std::expected<std::unique_ptr<Talk>, std::string>> opening_;
   std::future<std::expected<Verdict, std::string>> counting_;
-  std::optional<Screen> screen_;  // given back first
+  std::optional<Screen> screen_;  // Declared last, so that the terminal is restored first.
 };
 
 ExitCode Demo::run() {
@@ -169,7 +171,7 @@ void Demo::take_keys() {
     if (!key) {
       return;
     }
-    if (*key == '\x1b') {  // an arrow or a function key: the rest of it means nothing either
+    if (*key == '\x1b') {  // Discard the whole escape sequence of an arrow key or a function key.
       while (screen_->key()) {
       }
       return;
@@ -227,7 +229,8 @@ void Demo::tell(Event event) {
   }
 }
 
-// Every node is brought back first: what is counted is what all of them hold.
+// Starts the end of the demo. All nodes are brought back first, so that the messages can be verified at every
+// node.
 void Demo::begin_to_end() {
   if (phase_ == Phase::talking) {
     phase_ = Phase::gathering;
@@ -277,7 +280,8 @@ void Demo::step() {
   }
 }
 
-// Who came without data is counted once it has learned everything; if it never does, the count tells.
+// Brings all nodes back, and starts the verification once every node that started without data has become a
+// voter. After kCatchUpTimeout the verification starts anyway, and reports whatever is wrong.
 void Demo::gather() {
   if (auto started = nodes_.start_all(); !started) {
     give_up(started.error());
@@ -306,6 +310,7 @@ void Demo::say(std::string what) {
   said_at_ = now_;
 }
 
+// Returns the text of the status line, and whether it reports a problem.
 std::pair<std::string, bool> Demo::banner() const {
   switch (phase_) {
     case Phase::starting:
@@ -348,6 +353,7 @@ std::pair<std::string, bool> Demo::banner() const {
   return {fmt::format("look in: open the page, log in as ann or bob, password: {}", kPassword), false};
 }
 
+// Returns the text that replaces the list of keys. An empty string shows the list, and a space hides it.
 std::string Demo::hint() const {
   if (!script_ || phase_ != Phase::talking) {
     return phase_ == Phase::talking ? "" : " ";
@@ -433,7 +439,7 @@ void print_verdict(const DemoOptions& options, const Demo& demo, const Nodes& no
 }  // namespace
 
 ExitCode run_demo(const DemoOptions& options) {
-  const cli::Signals signals;  // before any thread
+  const cli::Signals signals;  // Block the signals before any thread starts.
   std::optional<Script> script;
   const bool is_auto = options.is_auto || !Screen::is_possible();
   if (is_auto) {

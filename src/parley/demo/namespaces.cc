@@ -23,7 +23,7 @@ std::expected<void, std::string> ip(const std::string& arguments) {
   return run_command(words);
 }
 
-// The first that fails ends it.
+// Runs the `ip` commands in order, and stops at the first failure.
 std::expected<void, std::string> ip_all(const std::vector<std::string>& commands) {
   for (const std::string& command : commands) {
     if (auto done = ip(command); !done) {
@@ -39,7 +39,8 @@ std::expected<std::unique_ptr<Namespaces>, std::string> Namespaces::open(int nod
   if (::geteuid() != 0) {
     return std::unexpected("--namespaces needs root; without it the nodes share this machine's loopback");
   }
-  const auto number = static_cast<unsigned>(::getpid()) % 12'000;  // two demos have networks of their own
+  // Derive names and addresses from the process id, so that two demos get separate networks.
+  const auto number = static_cast<unsigned>(::getpid()) % 12'000;
   std::unique_ptr<Namespaces> spaces(new Namespaces(
       fmt::format("pld{}", number), fmt::format("10.{}.{}.", 100 + number / 100, (number % 100) * 2)));
   if (auto built = spaces->build(nodes); !built) {
@@ -63,7 +64,7 @@ std::expected<void, std::string> Namespaces::add(const std::string& name) {
   return done;
 }
 
-// A bridge in a namespace of its own; the nodes and this machine are plugged into it.
+// Creates a bridge in a separate namespace, and connects each node's namespace and the host to it.
 std::expected<void, std::string> Namespaces::build(int nodes) {
   const std::string bridge = name("s");
   if (auto done = add(bridge); !done) {

@@ -1,6 +1,8 @@
-// Namespaces: each node in a network namespace with its own address, as on several machines; a node is cut
-// off by taking its link down, so clients do not reach it either. Needs root and iproute2.
-// Owned by: Nodes. The main thread.
+// NamespaceNetwork puts each node into its own network namespace with its own IP address, as if the nodes ran
+// on separate machines. It cuts a node off by taking its network interface down, so clients cannot reach the
+// node either. Requires root and iproute2.
+//
+// Used only on the main thread.
 #pragma once
 
 #include <expected>
@@ -16,7 +18,7 @@ namespace parley::demo {
 class Namespaces final : public PeerNetwork {
  public:
   [[nodiscard]] static std::expected<std::unique_ptr<Namespaces>, std::string> open(int nodes);
-  ~Namespaces() override;  // takes them away
+  ~Namespaces() override;  // Deletes the namespaces.
   Namespaces(const Namespaces&) = delete;
   Namespaces& operator=(const Namespaces&) = delete;
 
@@ -35,8 +37,8 @@ class Namespaces final : public PeerNetwork {
   [[nodiscard]] std::string name(const std::string& what) const { return prefix_ + what; }
   void set_link(int node, const std::string& state) const;
 
-  const std::string prefix_;   // of every name that the system sees
-  const std::string network_;  // "10.x.y."
+  const std::string prefix_;   // The prefix of the namespaces' names and of the host's interface.
+  const std::string network_;  // The first three bytes of all addresses, as "10.x.y.".
   std::vector<std::string> made_;
   std::vector<NodeAddresses> nodes_;
 };

@@ -34,15 +34,16 @@ bool is_free(int port) {
   return free;
 }
 
-constexpr int kStep = 10;  // from a node's ports to the next one's
+constexpr int kStep = 10;  // The distance between the ports of consecutive nodes.
 constexpr int kFirstClientPort = 7700;
 constexpr int kFirstPeerPort = 7701;
 constexpr int kFirstHttpPort = 8080;
 
-// How far the nodes' ports are moved from the usual ones: `./dev run` does the same. A cluster has a hundred
-// to itself. The port of another one's dead node is free as well, but those that live still call it.
+// Returns the offset from the default ports, a multiple of 100, at which the ports of a full-sized cluster
+// are all free. `./dev run` does the same. Each cluster takes a whole block of 100 ports: the port of another
+// cluster's dead node is also free, but that cluster's running nodes still connect to it.
 int free_hundred() {
-  constexpr int kHundred = 9;  // nodes of a whole cluster
+  constexpr int kHundred = 9;  // The largest possible cluster.
   for (int moved = 0; moved < 50'000; moved += 100) {
     int node = 0;
     while (node < kHundred && is_free(kFirstClientPort + moved + kStep * node) &&
@@ -58,7 +59,8 @@ int free_hundred() {
 
 base::Address on_loopback(int port) { return {"127.0.0.1", static_cast<std::uint16_t>(port)}; }
 
-// The usual ports where they are free. Those of the pages are chosen when their nodes come.
+// Chooses the client and peer ports of all possible nodes, preferring the default ports. The web app's port
+// stays zero until allocate_node() chooses it.
 std::vector<NodeAddresses> loopback_nodes() {
   const int moved = free_hundred();
   std::vector<NodeAddresses> nodes;
@@ -116,7 +118,7 @@ std::expected<std::unique_ptr<Nodes>, std::string> Nodes::open(NodesOptions opti
   return nodes;
 }
 
-// A browser finds its page where it was, if that port is free.
+// The web app gets the next free port from 8080 on, so that its URL usually stays the same between runs.
 void Nodes::make_room() {
   NodeAddresses addresses = network_->addresses(size() + 1);
   if (addresses.http.port == 0) {
@@ -154,8 +156,8 @@ std::filesystem::path Nodes::log_file(int node) const {
   return options_.folder / fmt::format("node-{}.log", node);
 }
 
-// Those that are there from the start name each other, at the addresses of today; who is added names them,
-// and whoever lives takes it in.
+// Returns the command line of a node. The initial nodes list each other in --cluster, with the addresses of
+// this run. A node that is added later lists the initial nodes in --join, so any running one can admit it.
 std::vector<std::string> Nodes::command(int node) const {
   const bool is_added = node > options_.nodes;
   std::vector<std::string> others;

@@ -1,5 +1,7 @@
-// Nodes: the demo's parleyd processes, five at first, and everything that is done to them.
-// Owned by: Demo. The main thread: children die with the thread that started them.
+// LocalCluster manages the demo's parleyd processes: it starts, kills, freezes, cuts off, wipes and adds
+// nodes. Nodes are numbered from 1.
+//
+// Used only on the main thread, because a child process is killed when the thread that started it exits.
 #pragma once
 
 #include <chrono>
@@ -21,54 +23,56 @@ inline constexpr int kMostNodes = 7;
 
 enum class Condition : std::uint8_t {
   runs,
-  stopping,  // was asked to stop, with all others
-  stopped,   // and did
+  stopping,  // The node has received SIGTERM, together with all other nodes.
+  stopped,   // The node has exited cleanly, or has not been started yet.
   killed,
   frozen,
   cut_off,
-  died,  // by itself: that is a fault of ours
+  died,  // The node exited unexpectedly, which indicates a bug.
 };
 [[nodiscard]] std::string to_string(Condition condition);
 
 struct NodesOptions {
-  std::filesystem::path program;  // parleyd
-  std::filesystem::path folder;   // node-1 ... and their logs
-  int nodes = kFounders;          // more: those that were added when the folder was used before
+  std::filesystem::path program;  // The path of parleyd.
+  std::filesystem::path folder;   // Holds each node's data folder (node-1, …) and log file.
+  int nodes = kFounders;          // Higher than the default if an earlier run in this folder added nodes.
   bool namespaces = false;
 };
 
 class Nodes {
  public:
-  // Opens the network; nothing runs yet.
+  // Sets up the network, but starts no node.
   [[nodiscard]] static std::expected<std::unique_ptr<Nodes>, std::string> open(NodesOptions options);
-  ~Nodes();  // SIGKILL to what still runs
+  ~Nodes();  // Kills the nodes that are still running.
   Nodes(const Nodes&) = delete;
   Nodes& operator=(const Nodes&) = delete;
 
   [[nodiscard]] int size() const { return static_cast<int>(nodes_.size()); }
-  [[nodiscard]] std::string in_words() const;  // "five"
+  [[nodiscard]] std::string in_words() const;  // The number of nodes as a word, such as "five".
   [[nodiscard]] const NodeAddresses& addresses(int node) const { return at(node).addresses; }
-  [[nodiscard]] std::string page(int node) const;  // its URL
+  [[nodiscard]] std::string page(int node) const;
   [[nodiscard]] Condition condition(int node) const;
   [[nodiscard]] bool is_up(int node) const { return condition(node) == Condition::runs; }
   [[nodiscard]] int count(Condition condition) const;
 
-  // What is not running, and is not stopping.
+  // Calls bring_back() for every node.
   [[nodiscard]] std::expected<void, std::string> start_all();
-  void kill(int node);     // SIGKILL
-  void freeze(int node);   // SIGSTOP
-  void cut_off(int node);  // from the other nodes
-  // Undoes what was done to it, whatever it was.
+  void kill(int node);     // Sends SIGKILL.
+  void freeze(int node);   // Sends SIGSTOP.
+  void cut_off(int node);  // Blocks the traffic between the node and its peers.
+  // Starts, thaws or reconnects the node, whichever it needs. Does nothing if the node is running or
+  // stopping.
   [[nodiscard]] std::expected<void, std::string> bring_back(int node);
-  // SIGKILL, and its data folder is deleted; the same command line starts it again.
+  // Kills the node, deletes its data folder and restarts it with the same command line.
   [[nodiscard]] std::expected<void, std::string> wipe(int node);
-  // One more, which joins the cluster of the others. Its number.
+  // Starts one more node, which joins the cluster. Returns its number.
   [[nodiscard]] std::expected<int, std::string> add();
-  void ask_all_to_stop();  // SIGTERM; undoes what is frozen or cut off
+  void ask_all_to_stop();  // Thaws and reconnects all processes, and sends them SIGTERM.
   void kill_all();
   [[nodiscard]] bool any_runs() const;
 
-  // Looks which have ended. Those that did so by themselves, with their last log lines.
+  // Reaps the processes that have exited. Returns a description of each unexpected exit, with the node's last
+  // log line.
   [[nodiscard]] std::vector<std::string> look();
 
  private:
@@ -78,7 +82,7 @@ class Nodes {
     Condition condition = Condition::stopped;
   };
   explicit Nodes(NodesOptions options) : options_(std::move(options)) {}
-  void make_room();  // for one more
+  void make_room();  // Appends a Node with its addresses, without starting it.
   [[nodiscard]] std::expected<void, std::string> start(int node);
   [[nodiscard]] std::vector<std::string> command(int node) const;
   [[nodiscard]] std::filesystem::path data_folder(int node) const;
@@ -89,7 +93,7 @@ class Nodes {
 
   const NodesOptions options_;
   std::unique_ptr<PeerNetwork> network_;
-  std::vector<Node> nodes_;  // by node - 1; ended before the network goes
+  std::vector<Node> nodes_;  // Indexed by node number - 1. Destroyed before network_.
 };
 
 }  // namespace parley::demo

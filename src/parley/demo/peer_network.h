@@ -1,5 +1,7 @@
-// PeerNetwork: what lies between the nodes of the demo, so that one of them can be cut off from the others.
-// Owned by: Nodes. The main thread.
+// PeerNetwork is the interface to the network between the demo's nodes, which can cut a node off from its
+// peers. PeerProxies and NamespaceNetwork implement it.
+//
+// Used only on the main thread.
 #pragma once
 
 #include <sys/types.h>
@@ -14,8 +16,8 @@ namespace parley::demo {
 struct NodeAddresses {
   base::Address client;
   base::Address http;
-  base::Address peer;    // where it listens for the others
-  base::Address listed;  // where the others find it
+  base::Address peer;    // The address on which the node listens for peers.
+  base::Address listed;  // The address to which its peers connect.
 };
 
 // Nodes are numbered from 1.
@@ -23,11 +25,12 @@ class PeerNetwork {
  public:
   virtual ~PeerNetwork() = default;
   [[nodiscard]] virtual const NodeAddresses& addresses(int node) const = 0;
-  // Words in front of the node's command, and flags behind it.
+  // Returns the words to put before the node's command line.
   [[nodiscard]] virtual std::vector<std::string> wrapper(int node) const = 0;
+  // Returns the flags to append to the node's command line.
   [[nodiscard]] virtual std::vector<std::string> flags(int node) const = 0;
   virtual void started(int node, pid_t process) = 0;
-  // From now on nothing passes between this node and the others, and nobody is told.
+  // Silently blocks all traffic between this node and its peers until heal(). No connection is closed.
   virtual void cut(int node) = 0;
   virtual void heal(int node) = 0;
 };

@@ -20,7 +20,7 @@ namespace parley::demo {
 namespace {
 
 constexpr std::size_t kBuffer_bytes = 65'536;
-constexpr int kLook_ms = 100;  // how often links that are cut are looked at
+constexpr int kLook_ms = 100;  // How often links that are cut are checked for abandonment.
 
 std::size_t index(int node) { return static_cast<std::size_t>(node - 1); }
 
@@ -32,7 +32,7 @@ sockaddr_in loopback(std::uint16_t port) {
   return address;
 }
 
-// A listening socket on a port that is free, or the reason why there is none.
+// Returns a socket that listens on a free loopback port, and stores its address in `bound_address`.
 std::expected<int, std::string> open_door(base::Address& listed) {
   const int door = ::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
   sockaddr_in address = loopback(0);
@@ -130,7 +130,7 @@ void PeerProxies::accept(int door_node) {
     candidates.push_back(process);
   }
   const auto owner = owner_of_other_end(dialled, candidates);
-  if (!owner) {  // it has hung up, or is no node of ours
+  if (!owner) {  // The connection is already closed, or does not come from one of the demo's nodes.
     ::close(dialled);
     return;
   }
@@ -171,7 +171,7 @@ bool PeerProxies::pump(Link& link, const std::array<short, 2>& ready) const {
   return true;
 }
 
-// It was dialled while the link was cut, and whoever dialled has given up.
+// True if the connection was opened during a cut and the dialer has closed it since.
 bool PeerProxies::is_abandoned(const Link& link) {
   pollfd file{.fd = link.ends[0], .events = POLLRDHUP, .revents = 0};
   return link.ends[1] < 0 && ::poll(&file, 1, 0) == 1;
@@ -203,7 +203,7 @@ void PeerProxies::run(const std::stop_token& stop) {
       for (std::size_t end = 0; end < 2; ++end) {
         const int reads = link->ways[end].is_empty() ? POLLIN : 0;
         const int writes = link->ways[1 - end].is_empty() ? 0 : POLLOUT;
-        // An end that waits for nothing is not looked at: one that hung up would wake this loop for ever.
+        // Do not poll a socket that needs no event. After a hang-up, POLLHUP would make this loop spin.
         const bool waits = !cut && (reads | writes) != 0;
         files.push_back(
             {.fd = waits ? link->ends[end] : -1, .events = static_cast<short>(reads | writes), .revents = 0});
@@ -215,7 +215,8 @@ void PeerProxies::run(const std::stop_token& stop) {
     ::eventfd_read(wake_, &ignored);
     std::size_t at = first_link;
     for (auto link = links_.begin(); link != links_.end(); at += 2) {
-      // Cut while this thread waited: what is ready stays where it is.
+      // Check the cut again, because it may have begun during poll(). The ready data then stays in the
+      // socket.
       if (is_cut(*link) || pump(*link, {files[at].revents, files[at + 1].revents})) {
         ++link;
       } else {

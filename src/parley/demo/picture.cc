@@ -16,7 +16,7 @@ namespace {
 constexpr std::size_t kMargin = 2;
 constexpr std::size_t kMostColumns = 100;
 constexpr std::size_t kMostChartRows = 6;
-constexpr std::size_t kLeastRest = 4;  // two rows of bars and two of the story
+constexpr std::size_t kLeastRest = 4;  // Two rows of bars and two rows of the timeline.
 
 Style style_of(Condition condition) {
   switch (condition) {
@@ -32,7 +32,8 @@ Style style_of(Condition condition) {
   }
 }
 
-// A node that is frozen or killed says nothing; one that was cut off may still believe that it leads.
+// A frozen or killed node has no status and shows "-". A node that was cut off may still claim to be the
+// leader of an old term, and shows "(leader)".
 std::string role_of(const NodeRow& row) {
   if (row.status && row.status->role == Role::leader) {
     return row.is_leader ? "LEADER" : "(leader)";
@@ -64,6 +65,7 @@ StyledLine node_line(const NodeRow& row) {
   return line;
 }
 
+// Returns a line of `width` columns with `left` at its left end and `right` at its right end.
 std::string sides(std::size_t width, const std::string& left, const std::string& right) {
   const std::size_t used = width_of(left) + width_of(right);
   return left + std::string(width > used ? width - used : 1, ' ') + right;
@@ -78,7 +80,7 @@ void add_table(const Picture& picture, std::vector<StyledLine>& lines) {
   }
 }
 
-// Bars; where nothing was acknowledged the floor is a red line.
+// Returns the line below the bars. It is dotted and red in the columns without any acknowledgement.
 StyledLine floor_line(const std::vector<std::uint32_t>& columns) {
   StyledLine line = {{std::string(kMargin, ' ')}};
   for (const std::uint32_t count : columns) {
@@ -129,7 +131,7 @@ void add_counts(const Picture& picture, std::vector<StyledLine>& lines) {
                    {"   " + cli::terminal_line(picture.last_words), Style::dim}});
 }
 
-// In columns, as many as fit.
+// Appends the hint, or else the list of keys in as many columns as fit into `width`.
 void add_keys(const Picture& picture, std::size_t width, std::vector<StyledLine>& lines) {
   if (!picture.hint.empty()) {
     lines.push_back({{"  " + picture.hint, Style::accent}});
@@ -190,11 +192,12 @@ std::vector<StyledLine> lay_out(const Picture& picture, const ScreenSize& size) 
   lines.push_back({{sides(std::min(size.columns, width + 2 * kMargin), "  " + picture.title,
                           clock_text(picture.age) + "  "),
                     Style::bold}});
-  // Title, heads, nodes, banner, the chart's four lines, counts and keys stand; bars and story share the
-  // rest.
+  // The title, the table with its header, the banner, four lines around the chart, the counts and the keys
+  // have a fixed height. The bars and the timeline share the remaining rows.
   const std::size_t fixed = 3 + picture.rows.size() + 4 + 2 + keys.size();
   std::size_t rest = size.rows > fixed ? size.rows - fixed : 0;
-  // What parts the blocks goes first, from below: what stands above stays where it is when a node comes.
+  // If rows are scarce, drop the blank lines between the blocks first, starting from the bottom. The upper
+  // blocks then stay in place when a node is added.
   const std::size_t blanks = std::min<std::size_t>(rest > kLeastRest ? rest - kLeastRest : 0, 3);
   rest -= blanks;
   lines.resize(lines.size() + (blanks >= 1 ? 1 : 0));

@@ -1,5 +1,5 @@
-// Picture: all that the demo's screen shows, and how it is laid out. A value; it knows no terminal.
-// Owned by: Demo.
+// Dashboard is a plain value with everything that one frame of the demo's screen shows. The functions here
+// lay it out as styled lines, and do not access the terminal.
 #pragma once
 
 #include <chrono>
@@ -28,32 +28,33 @@ struct NodeRow {
 };
 
 struct ChartMark {
-  std::int64_t column = 0;  // of column_of()
+  std::int64_t column = 0;  // A column number from column_of().
   std::string text;
   bool is_fault = false;
 };
 
 struct StoryLine {
-  std::chrono::milliseconds age{};  // since the demo began
+  std::chrono::milliseconds age{};  // The time from the start of the demo to the event.
   std::string text;
-  std::optional<std::chrono::milliseconds> silence;  // the longest around it
+  // For a fault, the longest gap between acknowledgements around it.
+  std::optional<std::chrono::milliseconds> silence;
 };
 
 struct Picture {
   std::string title;
   std::chrono::seconds age{};
   std::vector<NodeRow> rows;
-  std::vector<std::uint32_t> columns;  // acknowledged writes, newest last
-  std::int64_t newest_column = 0;      // column_of() the last of `columns`
-  std::uint32_t usual_column = 10;     // what a column holds when all is well
+  std::vector<std::uint32_t> columns;  // Acknowledged writes per chart column, oldest first.
+  std::int64_t newest_column = 0;      // The column_of() number of the last element of `columns`.
+  std::uint32_t usual_column = 10;     // The expected count per column while there is no fault.
   std::vector<ChartMark> marks;
   Counts counts;
   std::size_t last_second = 0;
   std::string last_words;
-  std::vector<StoryLine> story;  // oldest first
-  std::string banner;            // what to say in one line; empty: nothing
+  std::vector<StoryLine> story;  // Oldest first.
+  std::string banner;            // The status line below the table of nodes. May be empty.
   bool banner_is_bad = false;
-  std::string hint;  // of the script; empty: a person has the keys
+  std::string hint;  // Shown instead of the list of keys, unless it is empty.
 };
 
 struct ScreenSize {
@@ -61,18 +62,18 @@ struct ScreenSize {
   std::size_t rows = 24;
 };
 
-// How many columns of the strip chart fit.
+// Returns how many columns of the strip chart fit on the screen.
 [[nodiscard]] std::size_t chart_width(const ScreenSize& size);
 
-// The lines of the screen, at most `size.rows`; none ends the last row with a line break.
+// Returns the lines of the screen, at most `size.rows` of them. The lines contain no line breaks.
 [[nodiscard]] std::vector<StyledLine> lay_out(const Picture& picture, const ScreenSize& size);
 
-// One line for where there is no terminal.
+// Returns a one-line summary, for output that is not a terminal.
 [[nodiscard]] std::string one_line(const Picture& picture);
 
-// "1,234,567"
+// Formats a number as "1,234,567".
 [[nodiscard]] std::string grouped(std::uint64_t number);
-[[nodiscard]] std::string clock_text(std::chrono::milliseconds age);  // "01:05"
+[[nodiscard]] std::string clock_text(std::chrono::milliseconds age);  // For example "01:05".
 [[nodiscard]] std::string story_text(const StoryLine& line);
 
 }  // namespace parley::demo

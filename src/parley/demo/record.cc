@@ -12,7 +12,7 @@ namespace {
 
 constexpr std::size_t kMaxComplaints = 10;
 
-// Each write is counted once for each kind of fault, at however many nodes it shows.
+// Bit flags for each write, so that a write counts once per kind of violation even if several nodes show it.
 enum Fault : std::uint8_t { lost = 1, doubled = 2, resurrected = 4, misordered = 8 };
 
 void complain(Verdict& verdict, std::string what) {
@@ -80,7 +80,7 @@ void Record::check_node(std::size_t node, const std::vector<Found>& held, std::v
   std::vector<std::size_t> times(writes_.size(), 0);
   std::vector<std::uint64_t> ids(writes_.size(), 0);
   for (const Found& found : held) {
-    // What people type into the page beside the two is theirs.
+    // Ignore messages that a person typed into the web app while logged in as one of the two users.
     if (found.number < writes_.size() && writes_[found.number].sender == found.sender) {
       ++times[found.number];
       ids[found.number] = found.id;

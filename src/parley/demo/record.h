@@ -1,5 +1,7 @@
-// Record: every write that the demo's people began, what became of it, and whether what the cluster holds
-// agrees. A value: it knows no network, no clock and no thread. Owned by: Talk, which guards it.
+// WriteHistory records every write of the demo's two users with its outcome, and checks the messages that the
+// nodes hold against that record. It uses no network, clock or thread.
+//
+// Not thread-safe. Workload guards its instance with a mutex.
 #pragma once
 
 #include <cstddef>
@@ -15,30 +17,31 @@ enum class Speaker : std::uint8_t { ann = 0, bob = 1 };
   return speaker == Speaker::ann ? Speaker::bob : Speaker::ann;
 }
 
-// So far, while people talk.
+// Running totals of the writes.
 struct Counts {
   std::size_t sent = 0;
   std::size_t acknowledged = 0;
-  std::size_t refused = 0;    // nothing happened
-  std::size_t resolved = 0;   // ended as unknown, were asked for again, and were told
-  std::size_t open = 0;       // under way, or still unknown
-  std::size_t delivered = 0;  // acknowledged or not, and shown to the other one by the watch
+  std::size_t refused = 0;
+  std::size_t resolved = 0;   // Writes whose outcome was unknown at first, and which a retry settled.
+  std::size_t open = 0;       // Writes that are in progress or whose outcome is still unknown.
+  std::size_t delivered = 0;  // Messages that the recipient's watch delivered, acknowledged or not.
 };
 
-// A message of this run as a node lists it.
+// A message of this run that a node returned when its messages were listed.
 struct Found {
   Speaker sender = Speaker::ann;
   std::size_t number = 0;
   std::uint64_t id = 0;
 };
 
+// The result of the final check. Each counter is a number of writes.
 struct Verdict {
   Counts counts;
-  std::size_t lost = 0;                 // acknowledged, and not there or not shown to the other one
-  std::size_t doubled = 0;              // there, or shown, more than once
-  std::size_t resurrected = 0;          // refused, and yet there
-  std::size_t misordered = 0;           // begun after another's answer, and ordered before it
-  std::vector<std::string> complaints;  // the first ones, in words
+  std::size_t lost = 0;         // Acknowledged, but missing at a node or never delivered to the recipient.
+  std::size_t doubled = 0;      // Stored or delivered more than once.
+  std::size_t resurrected = 0;  // Refused, but stored nevertheless.
+  std::size_t misordered = 0;  // Started after another write was acknowledged, but ordered before that write.
+  std::vector<std::string> complaints;  // Descriptions of the first few violations.
 
   [[nodiscard]] bool is_clean() const {
     return lost == 0 && doubled == 0 && resurrected == 0 && misordered == 0;
@@ -47,20 +50,20 @@ struct Verdict {
 
 class Record {
  public:
-  // A new write; its number goes into the message (tagged(), number_of()).
+  // Records a new write and returns its number, which the caller puts into the body with tag_with_number().
   [[nodiscard]] std::size_t begin(Speaker sender);
   void acknowledged(std::size_t number, std::uint64_t message_id);
   void refused(std::size_t number);
   void became_unknown(std::size_t number);
-  // The watch of the other one showed it.
+  // Records that the watch of `receiver` delivered the message.
   void delivered(Speaker receiver, std::size_t number, std::uint64_t message_id);
-  // From now on the watch may have left something out: what it did not show is no loss.
+  // Call when a watch may have skipped events. An undelivered message then no longer counts as lost.
   void delivery_was_interrupted() { delivery_is_checked_ = false; }
 
   [[nodiscard]] const Counts& counts() const { return counts_; }
   [[nodiscard]] bool all_acknowledged_are_delivered() const;
 
-  // `held`: for each node that was asked, all messages of this run.
+  // `stored` holds, for each node in order, all messages of this run that the node returned.
   [[nodiscard]] Verdict check(const std::vector<std::vector<Found>>& held) const;
 
  private:
@@ -69,22 +72,24 @@ class Record {
     Speaker sender = Speaker::ann;
     State state = State::open;
     bool was_unknown = false;
-    std::uint64_t id = 0;           // once acknowledged
-    std::uint64_t begun_after = 0;  // the highest id that had been acknowledged to anybody when it began
+    std::uint64_t id = 0;  // The message id. Zero until the write is acknowledged.
+    // The highest message id that had been acknowledged when this write began.
+    std::uint64_t begun_after = 0;
     std::size_t deliveries = 0;
   };
   void check_node(std::size_t node, const std::vector<Found>& held, std::vector<std::uint8_t>& wrong,
                   Verdict& verdict) const;
   void check_delivery(std::vector<std::uint8_t>& wrong, Verdict& verdict) const;
 
-  std::vector<Write> writes_;  // by number
+  std::vector<Write> writes_;  // Indexed by the write's number.
   Counts counts_;
   std::uint64_t highest_id_ = 0;
   bool delivery_is_checked_ = true;
 };
 
-// "text #17", and back; nothing for what carries no number.
+// Appends a write's number to a text, as in "text #17".
 [[nodiscard]] std::string tagged(const std::string& text, std::size_t number);
+// Returns the number that tag_with_number() appended, or nullopt if the body has none.
 [[nodiscard]] std::optional<std::size_t> number_of(const std::string& body);
 
 }  // namespace parley::demo

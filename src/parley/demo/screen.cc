@@ -15,7 +15,7 @@ constexpr std::string_view kEnter = "\x1b[?1049h\x1b[?25l\x1b[?7l\x1b[2J";
 constexpr std::string_view kLeave = "\x1b[?7h\x1b[?25h\x1b[?1049l";
 constexpr std::array kFatal = {SIGABRT, SIGSEGV, SIGBUS, SIGFPE, SIGILL};
 
-// What a handler of a fatal signal needs: it is given no argument, and there is one terminal.
+// The terminal mode to restore after a crash. It is global because a signal handler has no context argument.
 termios& terminal_before() {
   static termios before;
   return before;
@@ -60,7 +60,8 @@ Screen::Screen() : color_(std::getenv("NO_COLOR") == nullptr) {
   raw.c_lflag &= ~static_cast<tcflag_t>(ICANON | ECHO);
   raw.c_cc[VMIN] = 0;
   raw.c_cc[VTIME] = 0;
-  raw.c_cc[VSUSP] = _POSIX_VDISABLE;  // a demo that is stopped would leave its screen and its nodes behind
+  // Disable Ctrl-Z. A suspended demo would leave its screen on the terminal and its nodes running.
+  raw.c_cc[VSUSP] = _POSIX_VDISABLE;
   ::tcsetattr(STDIN_FILENO, TCSANOW, &raw);
   write_all(kEnter);
 }

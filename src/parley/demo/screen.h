@@ -1,6 +1,7 @@
-// Screen: the terminal while the demo draws on it: a screen of its own, no echo, single keys. The terminal is
-// given back as it was when this goes, and also when the program dies of a fault of its own.
-// Owned by: Demo. There is one terminal, so there is one Screen at a time. The main thread.
+// Screen controls the terminal while the demo runs. It switches to the alternate screen, turns off echo and
+// reads single key presses. The terminal is restored by the destructor, and also if the program crashes.
+//
+// Only one Screen may exist at a time. Used only on the main thread.
 #pragma once
 
 #include <termios.h>
@@ -16,7 +17,7 @@ namespace parley::demo {
 
 class Screen {
  public:
-  // Standard input and output have to be a terminal.
+  // Requires is_supported().
   Screen();
   ~Screen();
   Screen(const Screen&) = delete;
@@ -24,9 +25,9 @@ class Screen {
 
   [[nodiscard]] static bool is_possible();
   [[nodiscard]] static ScreenSize size();
-  // In place of what was there, in one write.
+  // Replaces the content of the screen, in a single write.
   void draw(const std::vector<StyledLine>& lines, const ScreenSize& size);
-  // The next key that was pressed, without waiting.
+  // Returns the next key that was pressed, or nullopt if there is none. Does not block.
   [[nodiscard]] std::optional<char> key();
 
  private:

@@ -5,7 +5,8 @@
 namespace parley::demo {
 namespace {
 
-// A cluster that does not come back is not waited for for ever: the count at the end tells.
+// The script continues after this long even if the cluster has not become stable. The final verification then
+// reports the problem.
 constexpr std::chrono::seconds kLongestWait{60};
 constexpr std::chrono::seconds kLongestDue{10};
 

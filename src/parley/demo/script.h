@@ -1,5 +1,5 @@
-// Script: the acts of `--auto`, one after the other, each when writes flow again after the one before.
-// A value. Owned by: Demo.
+// Script schedules the actions of `parley demo --auto`. Each action becomes due once the cluster has been
+// stable for a while after the previous action. The caller passes in the time.
 #pragma once
 
 #include <chrono>
@@ -14,23 +14,26 @@
 
 namespace parley::demo {
 
-// Through everything: two of five killed, one frozen, one cut off, all stopped.
+// Kills two of the five nodes, freezes one and cuts one off, with a recovery after each step, and then
+// restarts all nodes.
 inline constexpr const char* kWholeScript = "lkbbfbcbs";
 
 class Script {
  public:
-  // `keys` as a person would press them; quitting comes by itself at the end. The error names a key that is
-  // none.
+  // `keys` holds one key per action, as the user would press it. A final quit is added automatically. Fails
+  // if a key is not a valid action.
   [[nodiscard]] static std::expected<Script, std::string> parse(const std::string& keys,
                                                                 std::chrono::milliseconds pause);
 
-  // The act that is due. `is_calm`: writes are acknowledged, and nothing is being started.
+  // Returns the action that is due, if any. `is_stable` means that writes are being acknowledged and that no
+  // node is restarting or joining.
   [[nodiscard]] std::optional<Act> due(Time now, bool is_calm);
-  // It was done; otherwise it stays due.
+  // Advances to the next action. Until this is called, the current action stays due.
   void done(Time now);
-  // It has been due for so long that it will not be done: nobody is away who could be brought back.
+  // True if the current action has been due for so long that it should be skipped. An example is bring_back
+  // while no node is down.
   [[nodiscard]] bool is_hopeless(Time now) const;
-  // What comes next, for the screen. Nothing: it is over.
+  // Returns the upcoming action for display, or nullopt if the script has ended.
   [[nodiscard]] std::optional<Act> next() const;
 
  private:
@@ -38,7 +41,7 @@ class Script {
   std::vector<Act> acts_;
   std::chrono::milliseconds pause_;
   std::size_t at_ = 0;
-  std::optional<Time> last_;  // when the last act was done, or the script began
+  std::optional<Time> last_;  // When the last action was performed, or else when the script began.
   std::optional<Time> calm_since_;
   std::optional<Time> due_since_;
 };

@@ -37,8 +37,8 @@ std::optional<Ends> ends_of(int accepted) {
   return ends;
 }
 
-// What the kernel answers to a question for one socket, seen from the other end. 0: there is none any more.
-// Nothing: it does not answer such questions.
+// Looks up the inode of the socket at the other end through netlink (sock_diag). Returns zero if that socket
+// no longer exists, and nullopt if the kernel does not support the query.
 std::optional<std::uint32_t> asked_inode(const Ends& ends) {
   struct {
     nlmsghdr header{};
@@ -79,8 +79,9 @@ std::optional<std::uint32_t> asked_inode(const Ends& ends) {
   return is_gone ? std::optional(0U) : std::nullopt;
 }
 
-// The same from the list of all sockets, which takes long where there are many. A socket for both families
-// stands in tcp6. Lines: "sl local_address rem_address st tx:rx tr:tm retrnsmt uid timeout inode ...".
+// The fallback for inode_from_netlink(). It scans the kernel's list of all sockets, which is slow if there
+// are many. A dual-stack socket is listed in tcp6. Each line has the form "sl local_address rem_address st
+// tx:rx tr:tm retrnsmt uid timeout inode ...".
 std::optional<std::string> listed_inode(const Ends& ends) {
   const std::string local_end = fmt::format(":{:04X}", ntohs(ends.other.sin_port));
   const std::string remote_end = fmt::format(":{:04X}", ntohs(ends.own.sin_port));

@@ -1,5 +1,4 @@
-// Which process holds the other end of a connection over loopback, as the kernel tells. Owned by: nobody. Any
-// thread.
+// Asks the kernel which process owns the other end of a loopback TCP connection. Thread-safe.
 #pragma once
 
 #include <sys/types.h>
@@ -9,8 +8,8 @@
 
 namespace parley::demo {
 
-// `accepted`: this end. Looks at `candidates` only, which have to be this user's processes. Nothing: none of
-// them holds it (any more).
+// Returns the process among `candidates` that owns the other end of the socket `accepted`, or nullopt if none
+// does. The candidates must run as the current user, because their /proc entries are read.
 [[nodiscard]] std::optional<pid_t> owner_of_other_end(int accepted, std::span<const pid_t> candidates);
 
 }  // namespace parley::demo

@@ -88,7 +88,8 @@ void StatusPoller::ask(std::size_t node, const base::Address& address, const std
       const std::scoped_lock lock(mutex_);
       latest_[node] = answer ? std::optional(convert(*answer)) : std::nullopt;
     }
-    // All at the same moments, so that their numbers can be compared.
+    // All threads poll at the same multiples of the interval, so that the nodes' log positions are
+    // comparable.
     const Time now = std::chrono::steady_clock::now();
     std::unique_lock lock(own);
     nobody.wait_until(lock, stop, now + kEvery - now.time_since_epoch() % kEvery, [] { return false; });

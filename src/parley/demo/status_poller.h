@@ -1,5 +1,7 @@
-// StatusPoller: asks every node, each by itself, how it is. Owned by: Demo. A thread for each node; latest():
-// any thread.
+// StatusPoller periodically requests the status of every node. It uses one thread per node, so that an
+// unresponsive node does not delay the others.
+//
+// latest() is thread-safe. Call add() only on the main thread.
 #pragma once
 
 #include <cstdint>
@@ -17,13 +19,13 @@ namespace parley::demo {
 
 enum class Role : std::uint8_t { follower, candidate, leader };
 
-// The nodes of the cluster as one of them lists them.
+// The cluster's members, as one node reported them.
 struct Members {
   std::uint64_t term = 0;
-  std::map<int, bool> votes;  // by node: whether it has a vote
+  std::map<int, bool> votes;  // By node number. False for a learner.
 };
 
-// What a node said of itself.
+// The status that a node reported about itself.
 struct NodeStatus {
   Role role = Role::follower;
   std::uint64_t term = 0;
@@ -33,12 +35,12 @@ struct NodeStatus {
   Members members;
 };
 
-// By node - 1. Nothing: it did not answer when it was asked last.
+// Indexed by node number - 1. An element is empty if the node did not respond to the last request.
 using Statuses = std::vector<std::optional<NodeStatus>>;
 
-// The leader of the highest term that somebody claims to lead. 0: nobody does.
+// Returns the node that claims to be leader in the highest term, or zero if no node does.
 [[nodiscard]] int leader_of(const Statuses& statuses);
-// As that one lists them. Empty: nobody leads.
+// Returns the members as that leader reports them. The result is empty if there is no leader.
 [[nodiscard]] Members members_of(const Statuses& statuses);
 
 class StatusPoller {
@@ -48,7 +50,7 @@ class StatusPoller {
   StatusPoller(const StatusPoller&) = delete;
   StatusPoller& operator=(const StatusPoller&) = delete;
 
-  // From now on this one is asked, too.
+  // Starts polling one more node.
   void add(const base::Address& node);
   [[nodiscard]] Statuses latest() const;
 
@@ -57,7 +59,7 @@ class StatusPoller {
 
   const std::string token_;
   mutable std::mutex mutex_;
-  Statuses latest_;  // guarded
+  Statuses latest_;  // Guarded by mutex_.
   std::vector<std::jthread> threads_;
 };
 

@@ -1,4 +1,5 @@
-// Story: what was done to the cluster, and how long it was silent after it. A value. Owned by: Demo.
+// Timeline lists the events of the demo. For each fault it records the longest time during which no write was
+// acknowledged. The caller passes in the time.
 #pragma once
 
 #include <chrono>
@@ -19,7 +20,8 @@ class Story {
   explicit Story(Time begin) : begin_(begin) {}
 
   void add(Event event) { told_.push_back({.event = std::move(event)}); }
-  // Measures the silence after each fault, until the next one or for a while.
+  // Updates the longest gap after each recent fault. A fault's interval ends at the next fault, or after 20
+  // seconds if no fault has followed.
   void measure(Time now, const Silence& silence);
 
   [[nodiscard]] std::vector<StoryLine> lines() const;
@@ -30,7 +32,7 @@ class Story {
   struct Told {
     Event event;
     std::optional<std::chrono::milliseconds> silence;
-    bool is_measured = false;  // for good
+    bool is_measured = false;  // The fault's interval has ended, so `gap` no longer changes.
   };
   Time begin_;
   std::vector<Told> told_;

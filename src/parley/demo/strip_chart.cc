@@ -9,7 +9,7 @@ namespace parley::demo {
 namespace {
 
 constexpr std::array<const char*, 9> kEighths = {" ", "▁", "▂", "▃", "▄", "▅", "▆", "▇", "█"};
-constexpr std::size_t kTickColumns = 20;  // two seconds
+constexpr std::size_t kTickColumns = 20;  // One label on the time axis every two seconds.
 
 bool is_continuation(char byte) { return (static_cast<unsigned char>(byte) & 0xc0U) == 0x80U; }
 
@@ -19,7 +19,7 @@ std::vector<std::string> bars(const std::vector<std::uint32_t>& counts, std::uin
   std::vector<std::string> lines(rows);
   const std::size_t full = rows * 8;
   for (const std::uint32_t count : counts) {
-    // Rounded up: what is not zero is seen.
+    // Round up, so that every nonzero count is visible.
     std::size_t eighths = (std::size_t{count} * full + top - 1) / std::max(top, 1U);
     eighths = std::min(eighths, full);
     for (std::size_t row = 0; row < rows; ++row) {

@@ -1,4 +1,4 @@
-// The strip chart: counts as bars of eighths, and marks above them. Owned by: nobody, values.
+// Pure functions that draw a scrolling bar chart as text: the bars, the labels above them and the time axis.
 #pragma once
 
 #include <cstddef>
@@ -8,8 +8,8 @@
 
 namespace parley::demo {
 
-// `rows` lines of one character for each count, the top first. What is not zero shows as one eighth at least;
-// zero is blank. `top`: the count that fills all rows (at least 1); what is above it fills them too.
+// Returns `rows` lines, top first, with one character per count. A row has a resolution of eighths, and a
+// nonzero count fills at least one eighth. A count of `top` (at least 1) or more fills all rows.
 [[nodiscard]] std::vector<std::string> bars(const std::vector<std::uint32_t>& counts, std::uint32_t top,
                                             std::size_t rows);
 
@@ -18,19 +18,20 @@ struct Mark {
   std::string text;
 };
 
-// `rows` lines of `width` characters with "▼ text" at each mark's column: in the first line where it does not
-// touch the mark before it, or else over the end of that one. Marks are sorted by column. Texts are ASCII.
+// Returns `rows` lines of `width` characters that show "▼ text" at each mark's column. A mark goes into the
+// first line in which it does not touch the previous mark. If there is no such line, it overwrites the end of
+// the last line. The marks must be sorted by column and have ASCII texts.
 [[nodiscard]] std::vector<std::string> mark_lines(const std::vector<Mark>& marks, std::size_t width,
                                                   std::size_t rows);
 
-// "-8 s      -6 s      ... now" below `width` columns of 100 ms.
+// Returns the time axis for `width` columns of 100 ms each, such as "|-8 s      |-6 s      ... now".
 [[nodiscard]] std::string time_line(std::size_t width);
 
-// How many columns a terminal needs for UTF-8 text of characters that are one wide.
+// Returns the width of UTF-8 text in terminal columns, assuming that each character is one column wide.
 [[nodiscard]] std::size_t width_of(const std::string& text);
-// The first `width` characters.
+// Returns the first `width` characters.
 [[nodiscard]] std::string clipped(const std::string& text, std::size_t width);
-// Filled up with blanks, or clipped.
+// Pads the text with spaces or truncates it, so that it has exactly `width` characters.
 [[nodiscard]] std::string fitted(const std::string& text, std::size_t width);
 
 }  // namespace parley::demo

@@ -1,4 +1,4 @@
-// StyledLine: text in pieces with a style each, cut to the terminal's width. Owned by: nobody, values.
+// A StyledLine is a line of text whose spans each have a colour or emphasis.
 #pragma once
 
 #include <cstddef>
@@ -11,13 +11,13 @@ namespace parley::demo {
 enum class Style : std::uint8_t { plain, dim, bold, good, bad, warn, accent, key };
 
 struct Piece {
-  std::string text;  // UTF-8, each character one column wide
+  std::string text;  // UTF-8. Each character must be one column wide.
   Style style = Style::plain;
 };
 using StyledLine = std::vector<Piece>;
 
 [[nodiscard]] std::string plain_text(const StyledLine& line);
-// At most `width` columns, with the terminal's sequences if `color`.
+// Returns the line truncated to `width` columns. Adds the escape sequences for the styles if `color` is true.
 [[nodiscard]] std::string render(const StyledLine& line, std::size_t width, bool color);
 
 }  // namespace parley::demo

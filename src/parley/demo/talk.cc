@@ -18,9 +18,9 @@ constexpr milliseconds kStartPatience{60'000};
 constexpr milliseconds kCallPatience{5'000};
 constexpr milliseconds kCountPatience{30'000};
 constexpr milliseconds kDeliveryPatience{10'000};
-// A frozen node answers nothing: the next one is asked after this, with the same request_id.
+// A frozen node never responds. After this time the client tries the next node with the same request id.
 constexpr milliseconds kAttemptPatience{400};
-constexpr int kLanes = 4;  // of each person: so many writes under way at once
+constexpr int kLanes = 4;  // Each thread has one write in progress at a time.
 constexpr std::int32_t kPageSize = 500;
 
 constexpr std::array<const char*, 12> kLines = {
@@ -44,7 +44,7 @@ std::string why(const base::Error& error) {
 
 }  // namespace
 
-// Notes what its person is shown. The watch's thread calls it.
+// Runs one user's watch and records the messages that it delivers. The callbacks run on the watch's thread.
 class Talk::Ear final : public client::WatchHandler {
  public:
   Ear(Talk& talk, Speaker listener)
@@ -57,7 +57,8 @@ class Talk::Ear final : public client::WatchHandler {
 
   void on_connected(const std::string&, std::uint64_t) override {}
   void on_event(const v1::WatchResponse& event) override {
-    // A node that lost touch with the majority goes on saying that it is alive: another one knows more.
+    // A node that has lost contact with the majority still sends heartbeats, but no new events. Move the
+    // watch to another node.
     if (is_made_ && event.has_heartbeat() && !event.heartbeat().writable()) {
       watch_.move();
     }
@@ -81,8 +82,9 @@ class Talk::Ear final : public client::WatchHandler {
  private:
   Talk& talk_;
   const Speaker listener_;
-  std::atomic<bool> is_made_ = false;  // the watch's thread may be quicker
-  client::Watch watch_;                // last: its thread uses the others
+  // The watch's thread may call on_event() before watch_ is fully constructed.
+  std::atomic<bool> is_made_ = false;
+  client::Watch watch_;  // Declared last, because its thread uses the other fields.
 };
 
 Talk::Talk(TalkOptions options) : options_(std::move(options)) {}
@@ -121,7 +123,7 @@ std::expected<void, std::string> Talk::introduce(Person& person, const std::stop
     person.token = done->answer.token();
     first_position_ = std::max(first_position_, done->answer.position());
   } else {
-    // The folder was used before.
+    // The account may exist from an earlier run in the same data folder.
     v1::LogInRequest log_in;
     log_in.set_name(person.name);
     log_in.set_password(kPassword);
@@ -172,8 +174,9 @@ void Talk::speak(Speaker speaker, const std::stop_token& stop) {
   }
 }
 
-// Turns are evenly spaced; those that were missed, since every lane was waiting for an answer, are not made
-// up for.
+// Claims the next send slot and sleeps until it is due. Returns false after a stop request. The slots are
+// evenly spaced. Slots that were missed while all threads were waiting for responses are skipped, not sent in
+// a burst.
 bool Talk::wait_for_turn(const std::stop_token& stop) {
   const auto interval = std::chrono::duration_cast<Time::duration>(
       std::chrono::duration<double>(1.0 / std::max(options_.rate_per_s, 0.1)));
@@ -184,7 +187,7 @@ bool Talk::wait_for_turn(const std::stop_token& stop) {
   return !turn_.wait_until(lock, stop, own_turn, [&stop] { return stop.stop_requested(); });
 }
 
-// One message, until it is known what became of it.
+// Sends one message, and retries until its outcome is known.
 void Talk::write(Speaker speaker, const std::stop_token& stop) {
   std::size_t number = 0;
   {
@@ -210,7 +213,7 @@ void Talk::write(Speaker speaker, const std::stop_token& stop) {
       record_.refused(number);
       return;
     }
-    // Asking again with the same request_id tells, and never sends twice.
+    // Retry with the same request id, which reveals the outcome and cannot send the message twice.
     record_.became_unknown(number);
     request.set_request_id(std::get<client::Unknown>(outcome).request_id);
     unknown_before = true;
@@ -245,7 +248,7 @@ std::expected<Verdict, std::string> Talk::count(const std::vector<base::Address>
     }
     held.push_back(*std::move(found));
   }
-  // A watch may be a moment behind the lists.
+  // The watches may lag slightly behind the listed messages, so give them time to deliver the rest.
   const Time deadline = steady_clock::now() + kDeliveryPatience;
   std::unique_lock lock(mutex_);
   while (!record_.all_acknowledged_are_delivered() && steady_clock::now() < deadline &&

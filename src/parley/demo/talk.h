@@ -1,6 +1,9 @@
-// Talk: ann and bob, who write to each other at a steady rate through the client library, and watch what
-// comes in. Every write is recorded; at the end it is counted at every node.
-// Owned by: Demo. Threads of its own; the methods: any thread, but open() and count() block.
+// Workload simulates the demo's two users, ann and bob. They send messages to each other at a steady rate
+// through the client library, and each receives the other's messages through a watch. Every write is
+// recorded, and at the end the record is checked against every node.
+//
+// The sends and watches run on internal threads. The methods may be called on any thread; open() and verify()
+// block.
 #pragma once
 
 #include <array>
@@ -23,19 +26,21 @@
 
 namespace parley::demo {
 
-inline constexpr const char* kPassword = "parley demo";  // of both: their page is open to whoever looks
+// The password of both accounts. The demo displays it, so that the viewer can log in to the web app.
+inline constexpr const char* kPassword = "parley demo";
 
 struct TalkOptions {
   std::vector<base::Address> servers;
-  double rate_per_s = 100;  // of both together
+  double rate_per_s = 100;  // Messages per second of both users together.
 };
 
 class Talk {
  public:
-  // Makes the two accounts, or logs them in, as soon as the cluster takes writes. Nobody talks yet.
+  // Waits until the cluster accepts writes, and creates the two accounts or logs in to them. No message is
+  // sent before start().
   [[nodiscard]] static std::expected<std::unique_ptr<Talk>, std::string> open(TalkOptions options,
                                                                               const std::stop_token& stop);
-  ~Talk();  // gives up what is under way
+  ~Talk();  // Cancels the calls that are in progress.
   Talk(const Talk&) = delete;
   Talk& operator=(const Talk&) = delete;
 
@@ -45,14 +50,14 @@ class Talk {
   struct Picture {
     Counts counts;
     std::vector<std::uint32_t> columns;
-    std::size_t last_second = 0;  // acknowledged
-    std::string last_words;       // the newest message that a watch brought
+    std::size_t last_second = 0;  // Writes acknowledged during the last second.
+    std::string last_words;       // The newest message that a watch delivered.
   };
   [[nodiscard]] Picture picture(Time now, std::size_t columns) const;
   [[nodiscard]] std::chrono::milliseconds longest_silence(Time from, Time to) const;
 
-  // Begins no more writes, waits until every outcome is known, and asks each of `nodes` for all messages. The
-  // error says why it cannot be counted.
+  // Stops sending, waits until the outcome of every write is known, and checks the messages of each of
+  // `nodes` against the record. Fails if a node's messages cannot be listed.
   [[nodiscard]] std::expected<Verdict, std::string> count(const std::vector<base::Address>& nodes,
                                                           const std::stop_token& stop);
 
@@ -63,7 +68,7 @@ class Talk {
     std::string token;
     std::unique_ptr<client::Client> client;
   };
-  class Ear;  // one person's watch
+  class Ear;
 
   explicit Talk(TalkOptions options);
   [[nodiscard]] std::expected<void, std::string> introduce(Person& person, const std::stop_token& stop);
@@ -79,16 +84,16 @@ class Talk {
 
   const TalkOptions options_;
   std::array<Person, 2> people_;
-  std::uint64_t first_position_ = 0;  // messages of this run lie after it
+  std::uint64_t first_position_ = 0;  // All messages of this run have higher positions.
   mutable std::mutex mutex_;
   std::condition_variable_any turn_;
-  Record record_;  // guarded, like all that follows
+  Record record_;  // mutex_ guards this field and the next three.
   AckTimes times_;
   Time next_turn_{};
   std::string last_words_;
-  std::stop_source hard_stop_;  // ends calls under way
+  std::stop_source hard_stop_;  // Cancels the calls that are in progress.
   std::vector<std::unique_ptr<Ear>> ears_;
-  std::vector<std::jthread> lanes_;  // last: they use all of the above
+  std::vector<std::jthread> lanes_;  // Declared last, because the threads use all other fields.
 };
 
 }  // namespace parley::demo

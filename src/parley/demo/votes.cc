@@ -13,7 +13,7 @@ void Votes::came_empty(int node) {
 }
 
 std::vector<Votes::Change> Votes::look(const Members& members) {
-  // One who was cut off may believe for a while that it leads.
+  // Ignore a list from an older term. A leader that was cut off may still claim to lead for a while.
   if (members.votes.empty() || members.term < members_.term) {
     return {};
   }
