@@ -12,7 +12,8 @@ namespace parley::tls {
 namespace {
 
 constexpr std::int64_t kAuthorityLife_s = 20 * 365 * kDay_s;
-// Clocks may differ by so much. Together with the life: less than the 398 days that browsers allow.
+// Certificates are backdated by this much, to tolerate wrong clocks. Added to a node certificate's lifetime,
+// this stays below the 398 days that browsers allow.
 constexpr std::int64_t kValidBefore_s = 90 * kDay_s;
 constexpr std::int64_t kNodeLife_s = 90 * kDay_s;
 
@@ -30,10 +31,10 @@ bool is_in_domain(const std::string& host, std::string_view domain) {
   return name.size() >= end.size() && ::strcasecmp(name.c_str() + name.size() - end.size(), end.c_str()) == 0;
 }
 
-// A certificate in the making, with a new key.
+// Builds and signs a certificate for a newly generated key.
 class Draft {
  public:
-  // `issuer`: none signs itself.
+  // If `issuer` is null, the certificate is its own issuer.
   Draft(X509* issuer, const std::string& name, std::int64_t now_unix_s, std::int64_t life_s)
       : issuer_(issuer != nullptr ? issuer : certificate_.get()) {
     constexpr int kSerialBits = 127;
@@ -59,7 +60,7 @@ class Draft {
     must(extension && X509_add_ext(certificate_.get(), extension.get(), -1) == 1);
   }
 
-  // `key`: none is its own.
+  // Signs with the issuer's `key`, or with the certificate's own key if `key` is null.
   [[nodiscard]] Credential sign(EVP_PKEY* key) {
     must(X509_sign(certificate_.get(), key != nullptr ? key : key_.get(), EVP_sha256()) > 0);
     return to_pem(*certificate_, *key_);

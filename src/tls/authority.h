@@ -1,6 +1,6 @@
-// Authority: what makes a machine one of the cluster's (docs/security.md). Every node has all of it and
-// certifies itself: so no machine is special, and nobody has to renew anything. Owned by: nobody, a value.
-// Any thread.
+// CertificateAuthority is the cluster's private CA (docs/security.md). A machine belongs to the cluster if it
+// holds a certificate from this CA. Every node has the CA's private key and issues its own certificate, so no
+// machine is special and the operator never has to renew a certificate. The object is immutable.
 #pragma once
 
 #include <cstdint>
@@ -13,17 +13,19 @@ namespace parley::tls {
 
 class Authority {
  public:
-  // `domains`: browsers believe it for no other names than these, those below them, and localhost. Empty: for
-  // all.
+  // Creates a CA with a new key. If `domains` is not empty, name constraints restrict the CA to those
+  // domains, their subdomains and localhost.
   [[nodiscard]] static Result<Authority> make(const std::vector<std::string>& domains,
                                               std::int64_t now_unix_s);
+  // Loads a CA from PEM. Fails unless it is a self-signed CA certificate with a matching EC key.
   [[nodiscard]] static Result<Authority> read(const Credential& credential);
 
   [[nodiscard]] const Credential& credential() const { return credential_; }
-  // SHA-256 of its certificate.
+  // Returns the SHA-256 hash of the CA's certificate, as raw bytes.
   [[nodiscard]] std::string fingerprint() const;
+  // Returns true if `host` is an IP address, or a valid host name that the name constraints permit.
   [[nodiscard]] bool may_certify(const std::string& host) const;
-  // With a new key, for those of `hosts` that it may certify.
+  // Issues a certificate with a new key for `node`. Hosts that may_certify() rejects are left out.
   [[nodiscard]] Credential certify(base::NodeId node, const std::vector<std::string>& hosts,
                                    std::int64_t now_unix_s) const;
 

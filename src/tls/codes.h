@@ -1,6 +1,9 @@
-// One-time codes, by which a new machine gets the authority from a running node (docs/security.md). Half of a
-// code proves the node to the machine, the other half the machine to the node. The node's folder has only a
-// hash of that, as the name of a file. Owned by: nobody. Any thread, which it blocks.
+// A join token lets a new machine obtain the CA from a running node, once (docs/security.md). The first half
+// of a token is a prefix of the CA's fingerprint, with which the machine authenticates the node. The second
+// half is a secret, with which the node authenticates the machine. The node stores only a hash of the secret,
+// as the name of an empty file in its TLS folder.
+//
+// These functions may be called from any thread, and block on disk or network I/O.
 #pragma once
 
 #include <cstdint>
@@ -17,21 +20,23 @@ inline constexpr std::size_t kCodeHalfBytes = 16;
 inline constexpr std::int64_t kCodeLife_s = 3'600;
 
 struct Code {
-  std::string fingerprint;  // the beginning of the authority's
+  std::string fingerprint;  // The first bytes of the CA's fingerprint.
   std::string secret;
   bool operator==(const Code&) const = default;
 };
 
 [[nodiscard]] std::string to_string(const Code& code);
-// Case, dashes and blanks do not matter.
+// Ignores letter case, dashes and white space.
 [[nodiscard]] Result<Code> parse_code(std::string_view text);
 
+// Creates a token for the CA in `folder`, and deletes the files of expired tokens.
 [[nodiscard]] Result<Code> make_code(const std::string& folder, std::int64_t now_unix_s);
-// Succeeds at most once for a secret.
+// Marks the token with this secret as used. Fails if the token is unknown, expired or already used.
 [[nodiscard]] Result<void> spend_code(const std::string& folder, std::string_view secret,
                                       std::int64_t now_unix_s);
 
-// `peer`: the port for other nodes, of the node in whose folder the code was made.
+// Redeems `token` for the CA. `peer` must be the peer port of the node in whose folder the token was created.
+// The secret is sent only after the node's certificate has matched the token's fingerprint.
 [[nodiscard]] std::expected<Authority, Failure> fetch_authority(const base::Address& peer, const Code& code,
                                                                 Line::Time deadline);
 

@@ -8,7 +8,8 @@
 namespace parley::tls {
 namespace {
 
-// `offered`: names, each with its length in front.
+// Selects `wanted` if the ALPN list `offered` contains it. Each name in the list is preceded by a length
+// byte.
 bool choose(std::string_view wanted, std::string_view offered, const unsigned char** chosen,
             unsigned char* size) {
   while (!offered.empty()) {
@@ -24,7 +25,7 @@ bool choose(std::string_view wanted, std::string_view offered, const unsigned ch
 }
 
 int choose_http(SSL* /*ssl*/, const unsigned char** chosen, unsigned char* size, const unsigned char* offered,
-                unsigned offered_size, void* /*own*/) {
+                unsigned offered_size, void* /*user_data*/) {
   for (const std::string_view wanted : {"h2", "http/1.1", "http/1.0"}) {
     if (choose(wanted, view_of(offered, offered_size), chosen, size)) {
       return SSL_TLSEXT_ERR_OK;
@@ -33,10 +34,11 @@ int choose_http(SSL* /*ssl*/, const unsigned char** chosen, unsigned char* size,
   return SSL_TLSEXT_ERR_ALERT_FATAL;
 }
 
-// Called again after a HelloRetryRequest, perhaps with another list, or not at all: so what a connection may
-// do follows from the certificate that it has shown in the end, never from this.
+// Makes the client certificate optional if the client offers the join protocol. After a HelloRetryRequest,
+// OpenSSL may call this function again with a different list, or not call it again. A connection's rights
+// must therefore depend only on the certificate that it finally presented, never on the selected protocol.
 int choose_code(SSL* ssl, const unsigned char** chosen, unsigned char* size, const unsigned char* offered,
-                unsigned offered_size, void* /*own*/) {
+                unsigned offered_size, void* /*user_data*/) {
   if (!choose(kCodeProtocol, view_of(offered, offered_size), chosen, size)) {
     return SSL_TLSEXT_ERR_NOACK;
   }
@@ -57,7 +59,7 @@ Result<void> show(SSL_CTX* context, const Credential& own) {
   return is_taken ? Result<void>() : std::unexpected("the certificate cannot be used: " + last_error());
 }
 
-// What cannot be read vouches for nobody.
+// Adds the CAs in `authorities_pem` to the trusted roots. If the PEM text is malformed, none is trusted.
 void believe(SSL_CTX* context, const std::string& authorities_pem) {
   if (const auto authorities = read_certificates(authorities_pem)) {
     for (const Certificate& authority : *authorities) {
@@ -72,17 +74,18 @@ Context::Context() : context_(SSL_CTX_new(TLS_method()), SSL_CTX_free) {
   SSL_CTX* const context = context_.get();
   must(context != nullptr && SSL_CTX_set_min_proto_version(context, TLS1_2_VERSION) == 1 &&
        SSL_CTX_set_cipher_list(context, "ECDHE+AESGCM:ECDHE+CHACHA20") == 1);
-  // Not the finite fields: a stranger could make the network thread compute for a tenth of a second.
+  // Finite-field groups are excluded, because they let any client keep the network thread busy for 100 ms.
   std::string groups = "X25519:P-256:P-384";
   must(SSL_CTX_ctrl(context, SSL_CTRL_SET_GROUPS_LIST, 0, groups.data()) == 1);
-  // Connections live long, so none is resumed.
+  // Session resumption is disabled, because connections are long-lived.
   SSL_CTX_set_options(context, SSL_OP_NO_RENEGOTIATION | SSL_OP_CIPHER_SERVER_PREFERENCE |
                                    SSL_OP_PRIORITIZE_CHACHA | SSL_OP_NO_TICKET);
   SSL_CTX_set_session_cache_mode(context, SSL_SESS_CACHE_OFF);
   SSL_CTX_set_num_tickets(context, 0);
   SSL_CTX_set_mode(context, SSL_MODE_ENABLE_PARTIAL_WRITE | SSL_MODE_ACCEPT_MOVING_WRITE_BUFFER |
                                 SSL_MODE_RELEASE_BUFFERS);
-  // A read comes back after each record without content: who sends nothing else does not keep the thread.
+  // Without AUTO_RETRY, a read returns after each record that has no application data. A client that sends
+  // only such records therefore cannot hold the thread.
   SSL_CTX_clear_mode(context, SSL_MODE_AUTO_RETRY);
   SSL_CTX_set_read_ahead(context, 1);
 }
@@ -101,7 +104,7 @@ Result<Context> Context::among_peers(const Credential& own, const std::string& a
   believe(context, authority_pem);
   SSL_CTX_set_verify(context, SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT, nullptr);
   SSL_CTX_set_alpn_select_cb(context, choose_code, nullptr);
-  // With the authority: who brings a code knows only its fingerprint.
+  // Send the CA's certificate too, because a machine with a join token knows only the CA's fingerprint.
   const auto shown = show(context, {own.chain_pem + authority_pem, own.key_pem});
   return shown ? Result<Context>(std::move(made)) : std::unexpected(shown.error());
 }

@@ -1,5 +1,6 @@
-// Context: what one end shows and demands: versions, ciphers, certificates. All of Parley's choices about TLS
-// are here. Owned by: all its copies. Any thread.
+// Context holds the TLS settings for one end of a connection: protocol versions, ciphers, the certificate to
+// present and the CAs to trust. Parley's choices of versions and ciphers are all made here. Copies of a
+// Context share one OpenSSL context. Thread-safe.
 #pragma once
 
 #include <memory>
@@ -12,21 +13,24 @@ struct ssl_ctx_st;  // NOLINT(readability-identifier-naming): OpenSSL's name
 
 namespace parley::tls {
 
-// Who asks for it (ALPN) comes to the peer port without a certificate, and may do nothing but bring a code.
+// A client that offers this ALPN protocol may connect to the peer port without a certificate. Such a
+// connection can only redeem a join token.
 inline constexpr std::string_view kCodeProtocol = "parley-code/1";
 
 class Context {
  public:
-  // Towards clients and browsers: TLS 1.2 and 1.3; HTTP/2 where they can.
+  // For serving clients and browsers. Allows TLS 1.2 and 1.3, and prefers HTTP/2.
   [[nodiscard]] static Result<Context> serving(const Credential& own);
-  // Both ends of a connection between nodes: TLS 1.3, and the other end has a certificate of this authority.
+  // For both ends of a connection between nodes. Requires TLS 1.3 and a certificate from the given CA.
   [[nodiscard]] static Result<Context> among_peers(const Credential& own, const std::string& authority_pem);
+  // For a client that verifies the server's certificate against the CAs in `trust`.
   [[nodiscard]] static Context believing(const Trust& trust);
-  // Takes any certificate: for whoever only looks, or judges it afterwards.
+  // For a client that accepts any certificate, because it sends no secret or checks the certificate itself.
   [[nodiscard]] static Context looking();
+  // For a new machine that redeems a join token. The caller must check the server's certificate itself.
   [[nodiscard]] static Context bringing_code();
 
-  // Of the certificate that it shows.
+  // These describe the certificate that this context presents. The context must have one.
   [[nodiscard]] CertificateFacts own() const;
   [[nodiscard]] bool proves(const std::string& host) const;
 

@@ -1,5 +1,6 @@
-// The folder of `parleyd --tls`: authority.crt for everybody, authority.key for its owner alone. Owned by:
-// nobody. Any thread, which it blocks.
+// Loads and stores certificate files. The folder named by `parleyd --tls` holds the CA: authority.crt is
+// readable by all users, and authority.key only by its owner. These functions may be called from any thread,
+// and block on disk I/O.
 #pragma once
 
 #include <functional>
@@ -15,12 +16,12 @@ namespace parley::tls {
 
 [[nodiscard]] Result<Credential> load_credential(const std::string& chain_file, const std::string& key_file);
 [[nodiscard]] Result<Authority> load_authority(const std::string& folder);
-// `get` is called once it is known that the folder has none yet, and can be written: a code is good only
-// once.
+// Calls `obtain_ca` and stores the resulting CA in `folder`. The callback runs only after checking that the
+// folder is writable and holds no CA yet, because the callback may use up a join token.
 [[nodiscard]] Result<Authority> store_authority(const std::string& folder,
                                                 const std::function<Result<Authority>()>& get);
 
-// A client's, from a file with one or more authorities.
+// Loads the CAs that a client trusts from a PEM file with one or more certificates.
 [[nodiscard]] Result<Trust> load_trust(const std::string& file);
 
 }  // namespace parley::tls

@@ -36,7 +36,8 @@ CertificateProblem Keyring::problem() const {
 
 CertificateProblem Keyring::check_files(const Credential& files, const Context& serving,
                                         std::int64_t now_unix_s) const {
-  // Clients that accept the chain in use also accept a renewal that leaves out the same root.
+  // The chain in use also supplies roots. A client that accepts that chain will accept a renewed chain under
+  // the same root, even if the renewed file omits the root.
   const std::string roots = authority_.credential().chain_pem + (from_files_ ? from_files_->chain_pem : "");
   CertificateProblem found = verify_chain(files, roots, now_unix_s);
   if (found.kind < ProblemKind::wrong_name && !serving.proves(options_.page_host)) {
@@ -83,7 +84,7 @@ Result<void> Keyring::renew(std::int64_t now_unix_s) {
 }
 
 Result<bool> Keyring::refresh(std::int64_t now_unix_s) {
-  // Also when the clock was put back.
+  // Renew once a day. The absolute value also triggers a renewal after the clock was set back.
   if (!renewed_unix_s_ || std::abs(now_unix_s - *renewed_unix_s_) >= kDay_s) {
     if (const auto renewed = renew(now_unix_s); !renewed) {
       return std::unexpected(renewed.error());
@@ -92,7 +93,7 @@ Result<bool> Keyring::refresh(std::int64_t now_unix_s) {
   auto is_new = options_.chain_file.empty() ? Result<bool>(false) : take_files(now_unix_s);
   are_files_refused_ = !is_new.has_value();
   if (!is_new && !from_files_) {
-    return is_new;  // no certificate is in use yet
+    return is_new;  // No certificate is in use yet.
   }
   CertificateProblem found = check_in_use(now_unix_s);
   const std::scoped_lock lock(mutex_);
@@ -112,7 +113,7 @@ Result<bool> Keyring::take_files(std::int64_t now_unix_s) {
   if (!context) {
     return std::unexpected(options_.chain_file + " with " + options_.key_file + ": " + context.error());
   }
-  // At startup any certificate is better than none, because the other nodes need this one. Later, a
+  // At startup any certificate is better than none, because the cluster needs this node to start. Later, a
   // certificate never replaces a better one. The files are checked at every refresh, so a renewal is used
   // once it is valid.
   if (from_files_) {

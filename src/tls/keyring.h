@@ -1,6 +1,8 @@
-// Keyring: the certificates that a node shows now. Its own is made at the start and each day, and is never on
-// a disk; the organisation's follows its files. Owned by: the program, shared with the doors. refresh(): one
-// thread that may wait for the disk; the rest: any thread.
+// Keyring provides the TLS contexts with the certificates that a node currently presents. The node issues its
+// own certificate from the cluster's CA at startup and once a day, and never writes it to disk. If the
+// operator supplies certificate files for clients, the keyring reloads them when they change.
+//
+// Only one thread may call refresh(), which blocks on disk I/O. All other methods are thread-safe.
 #pragma once
 
 #include <atomic>
@@ -20,10 +22,11 @@ namespace parley::tls {
 
 struct KeyringOptions {
   base::NodeId node;
-  std::string folder;              // of the authority
-  std::vector<std::string> hosts;  // by which clients and browsers call this node
-  std::string page_host;           // the one of browsers
-  std::string chain_file;          // the organisation's; empty: clients are shown the node's own
+  std::string folder;              // The folder that holds the cluster's CA.
+  std::vector<std::string> hosts;  // The names and addresses by which clients reach this node.
+  std::string page_host;           // The host that browsers use (--advertise-http).
+  // The operator's certificate chain. If empty, clients get the node's own certificate.
+  std::string chain_file;
   std::string key_file;
 };
 
@@ -39,13 +42,15 @@ class Keyring {
   // The most severe problem with the certificates in use, as of the last refresh().
   [[nodiscard]] CertificateProblem problem() const;
 
-  // True: the organisation's files hold another certificate, which is shown from now on. After an error the
-  // one before is still shown.
+  // Renews the node's own certificate if that is due, and rereads the operator's certificate files. Returns
+  // true if a new certificate from those files is now in use. After an error, the previous certificate stays
+  // in use.
   [[nodiscard]] Result<bool> refresh(std::int64_t now_unix_s);
-  // At the last refresh(). A start with these files may fail.
+  // Returns true if the last refresh() rejected the operator's certificate files. A restart with these files
+  // may fail.
   [[nodiscard]] bool are_files_refused() const { return are_files_refused_; }
 
-  // What a new machine is told for the secret of its code.
+  // Uses up the join token with this secret, and returns the CA's certificate and private key in PEM.
   [[nodiscard]] Result<std::string> redeem(std::string_view secret, std::int64_t now_unix_s) const;
 
  private:
@@ -61,9 +66,10 @@ class Keyring {
   std::optional<Credential> from_files_;
   std::atomic<bool> are_files_refused_{false};
   mutable std::mutex mutex_;
-  std::optional<Context> for_peers_;  // both guarded by mutex_, and there once it is open
+  // Both contexts are guarded by mutex_, and are set once open() has succeeded.
+  std::optional<Context> for_peers_;
   std::optional<Context> for_clients_;
-  CertificateProblem problem_;  // guarded by mutex_
+  CertificateProblem problem_;  // Guarded by mutex_.
 };
 
 }  // namespace parley::tls

@@ -1,10 +1,11 @@
-// How long OpenSSL lasts. Owned by: main, before anything else uses OpenSSL.
+// Disables OpenSSL's clean-up at process exit.
 #pragma once
 
 namespace parley::tls {
 
-// OpenSSL frees its locks when main returns. A thread of gRPC, which nobody can join, may then still be in
-// the handshake of a channel that is gone. For every program that has a client with TLS.
+// By default, OpenSSL frees its locks when main() returns. A gRPC thread, which cannot be joined, may then
+// still be in the handshake of a destroyed channel. Every program with a TLS client must therefore call this
+// function before any other use of OpenSSL.
 void keep_library_at_exit();
 
 }  // namespace parley::tls

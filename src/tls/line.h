@@ -1,5 +1,6 @@
-// Line: one short exchange with a server, in clear or over TLS, all of it within a deadline. For commands; a
-// node never waits so. Owned by: whoever asks. One thread, which it blocks.
+// BlockingConnection performs one short request and response with a server, in plaintext or over TLS. One
+// deadline covers all steps. Its methods block, so it is meant for commands and checks, never for a running
+// node's network thread. Not thread-safe.
 #pragma once
 
 #include <chrono>
@@ -18,16 +19,16 @@ class Line {
  public:
   using Time = std::chrono::steady_clock::time_point;
 
-  // To the first of the host's addresses that answers.
+  // Tries the host's IP addresses in order, each for at most `timeout_per_address`, until one accepts.
   [[nodiscard]] static std::expected<Line, Failure> connect(
       const base::Address& address, Time deadline,
       std::chrono::milliseconds for_each = std::chrono::seconds(3));
-  // `host`: as Stream takes it.
+  // Performs the TLS handshake. `host` has the same meaning as in Stream's constructor.
   [[nodiscard]] std::expected<void, Failure> secure(const Context& context, const std::string& host);
-  // Once it is secured.
+  // Requires a previous call of start_tls().
   [[nodiscard]] const Stream& stream() const { return *stream_; }
 
-  // All that the server says until it closes, up to 1 MiB.
+  // Sends `request`, and returns the bytes that the server sends until it closes. Stops reading after 1 MiB.
   [[nodiscard]] std::expected<std::string, Failure> ask(std::string_view request);
 
  private:
@@ -35,7 +36,7 @@ class Line {
 
   base::Descriptor socket_;
   Time deadline_;
-  std::unique_ptr<Stream> stream_;  // none: in clear
+  std::unique_ptr<Stream> stream_;  // Null for a plaintext connection.
 };
 
 }  // namespace parley::tls

@@ -1,5 +1,5 @@
-// A look at what a node shows everybody, over TLS if it speaks that. Nothing secret is said, so any
-// certificate is taken. Owned by: nobody. Any thread, which it blocks.
+// Fetches a public HTTP resource from a node, such as /readyz. The request uses TLS if the handshake
+// succeeds, and plaintext otherwise. It contains no secret, so any certificate is accepted. The call blocks.
 #pragma once
 
 #include <chrono>
@@ -10,7 +10,8 @@
 
 namespace parley::tls {
 
-// The body of GET `path`, whatever the status. The error is for people: "nobody answers there".
+// Returns the body of the response to GET `path`, whatever the HTTP status. The error is a message for the
+// user.
 [[nodiscard]] std::expected<std::string, std::string> look_at(const base::Address& node,
                                                               const std::string& path,
                                                               std::chrono::steady_clock::time_point deadline);

@@ -18,7 +18,8 @@ namespace {
 
 using Bio = Owned<BIO, BIO_free>;
 
-// OpenSSL takes no line that is indented or empty, as those are that were pasted from a mail.
+// Returns a BIO that reads `pem` with its lines trimmed and its empty lines removed. OpenSSL rejects indented
+// and empty lines, which are common in PEM text that was pasted from an email.
 Bio reading(std::string_view pem) {
   std::string lines;
   while (!pem.empty()) {
@@ -41,8 +42,8 @@ std::string take_written(BIO& bio) {
   return text;
 }
 
-// Without it OpenSSL asks at the terminal.
-int no_passphrase(char* /*into*/, int /*size*/, int /*writes*/, void* /*own*/) { return -1; }
+// A passphrase callback that always fails. Without it, OpenSSL would prompt on the terminal.
+int no_passphrase(char* /*into*/, int /*size*/, int /*writes*/, void* /*user_data*/) { return -1; }
 
 }  // namespace
 

@@ -1,4 +1,5 @@
-// Private to tls: OpenSSL's objects with owners, and to and from PEM. Any thread.
+// Helpers for the rest of src/tls: smart pointers for OpenSSL objects, PEM conversion, and hashes. Any thread
+// may call these functions.
 #pragma once
 
 #include <openssl/ssl.h>
@@ -22,18 +23,18 @@ using Owned = std::unique_ptr<T, Freeing<Free>>;
 using Certificate = Owned<X509, X509_free>;
 using Key = Owned<EVP_PKEY, EVP_PKEY_free>;
 
-// The common name of a node's certificate begins so, and ends with its id.
+// The common name of a node's certificate is this prefix followed by the node id.
 inline constexpr std::string_view kNodeName = "node ";
 
-// Why the last call of this thread failed. It is forgotten then.
+// Returns the reason for this thread's last failed OpenSSL call, and clears the thread's error queue.
 [[nodiscard]] std::string last_error();
-// Of a call that fails only without memory.
+// Aborts unless `succeeded`. For OpenSSL calls that can fail only if memory or random numbers run out.
 void must(bool is_done);
 
-// At least one.
+// Parses all certificates in `pem`. Fails if there is none, or if one is damaged.
 [[nodiscard]] Result<std::vector<Certificate>> read_certificates(std::string_view pem);
 struct ReadCredential {
-  std::vector<Certificate> chain;  // that of the key first
+  std::vector<Certificate> chain;  // The certificate that matches `key` comes first.
   Key key;
 };
 [[nodiscard]] Result<ReadCredential> read_credential(const Credential& credential);

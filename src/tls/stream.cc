@@ -23,7 +23,7 @@ int tell_moved(BIO* bio, base::Moved moved, int direction, std::size_t* size_byt
   return moved.bytes > 0 ? 1 : 0;
 }
 
-// OpenSSL's own for sockets raises SIGPIPE.
+// Returns a socket BIO that sends with MSG_NOSIGNAL, because OpenSSL's own socket BIO raises SIGPIPE.
 const BIO_METHOD* socket_method() {
   static const BIO_METHOD* const method = [] {
     BIO_METHOD* const made =
@@ -134,7 +134,7 @@ Handshake Stream::shake_hands() {
   if (failure_) {
     return Handshake::failed;
   }
-  ERR_clear_error();  // the thread has one list of errors for all its connections
+  ERR_clear_error();  // All connections of a thread share one OpenSSL error queue.
   const int result = SSL_do_handshake(ssl_.get());
   has_unread_ = result == 1 && SSL_has_pending(ssl_.get()) == 1;
   return result == 1 ? Handshake::done : judge(result);
@@ -160,8 +160,8 @@ base::Moved Stream::read(std::span<char> into) {
 }
 
 base::Moved Stream::write(std::span<const std::string_view> pieces) {
-  // Small pieces share a record and a system call.
-  // NOLINTNEXTLINE(cppcoreguidelines-pro-type-member-init): used as far as it is filled
+  // Small pieces are gathered into one TLS record, which also saves system calls.
+  // NOLINTNEXTLINE(cppcoreguidelines-pro-type-member-init): only the filled part is read
   std::array<char, kRecordBytes> gathered;
   std::string_view bytes = pieces.front().substr(0, kRecordBytes);
   if (pieces.size() > 1 && bytes.size() < kRecordBytes) {

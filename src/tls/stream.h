@@ -1,5 +1,5 @@
-// Stream: TLS on a connected socket that does not block, and that somebody else waits on and closes. Owned
-// by: the socket's owner. One thread.
+// Stream runs TLS on a connected, non-blocking socket. The caller owns the socket, waits for it to become
+// readable or writable, and closes it. Not thread-safe.
 #pragma once
 
 #include <cstdint>
@@ -16,7 +16,7 @@ struct ssl_st;  // NOLINT(readability-identifier-naming): OpenSSL's name
 
 namespace parley::tls {
 
-// The first byte of whoever begins a handshake.
+// The first byte that a TLS client sends: the record type "handshake".
 inline constexpr char kFirstByte = 0x16;
 
 enum class Handshake : std::uint8_t { done, wants_to_read, wants_to_write, failed };
@@ -24,47 +24,52 @@ enum class Handshake : std::uint8_t { done, wants_to_read, wants_to_write, faile
 struct Failure {
   enum class Kind : std::uint8_t { gone, not_tls, unknown_authority, other };
   Kind kind = Kind::gone;
-  std::string why;  // for people, of the other end: "it has no certificate"
+  std::string why;  // A message for the user about the other end, such as "it has no certificate".
 };
 
 class Stream {
  public:
-  // The end that has accepted.
+  // Creates the server end of a connection.
   Stream(const Context& context, int socket);
-  // The end that has dialled. `host`: what the other has to prove, if it has to prove anything; empty: no
-  // name.
+  // Creates the client end of a connection. If `context` verifies certificates, the server's certificate must
+  // be valid for `host`. An empty `host` disables that name check.
   Stream(const Context& context, int socket, std::string host);
   ~Stream();
   Stream(const Stream&) = delete;
   Stream& operator=(const Stream&) = delete;
 
+  // Advances the handshake. Call it again when the socket is ready for the operation that the result names.
   [[nodiscard]] Handshake shake_hands();
   [[nodiscard]] base::Moved read(std::span<char> into);
-  // The next read() has news although the socket may have none.
+  // Returns true if read() may have data or an error to return even though the socket is not readable.
   [[nodiscard]] bool has_unread() const { return has_unread_; }
-  // Some of the first of them. After none were taken, the next call has to begin with the same bytes.
+  // Writes a prefix of the concatenated `pieces`. If nothing was written, the next call must begin with the
+  // same bytes, as OpenSSL requires.
   [[nodiscard]] base::Moved write(std::span<const std::string_view> pieces);
   void end_sending();
 
-  // Why it has ended; nothing: it has not.
+  // Returns why the stream has ended, or nullopt if it is still open.
   [[nodiscard]] const std::optional<Failure>& failure() const { return failure_; }
 
   // The protocol that the handshake selected (ALPN), or an empty string.
   [[nodiscard]] std::string_view protocol() const;
 
-  // Of the other end's certificate, after the handshake. Nothing: it has shown none.
+  // Describes the other end's certificate after the handshake. Returns nullopt if it presented none.
   [[nodiscard]] std::optional<CertificateFacts> other() const;
   [[nodiscard]] bool other_is_for(const std::string& host) const;
-  // It is signed by an authority that it has shown, and whose fingerprint begins so.
+  // Returns true if the other end's chain includes a CA whose fingerprint starts with `fingerprint`, and that
+  // CA signed the other end's certificate.
   [[nodiscard]] bool other_is_of(std::string_view fingerprint) const;
 
   struct Socket {
     int number = -1;
-    bool is_drained = false;  // at the last read: what OpenSSL holds is only a part of a record
+    // True if the last recv() returned no data. Any input that OpenSSL still holds is then an incomplete
+    // record.
+    bool is_drained = false;
   };
 
  private:
-  // Of a call that has not succeeded.
+  // Interprets the result of an OpenSSL call that did not succeed, and sets `failure_` if the error is fatal.
   Handshake judge(int result);
 
   Socket socket_;

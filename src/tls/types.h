@@ -1,4 +1,4 @@
-// What the rest of Parley knows of certificates. Owned by: nobody, values. Any thread.
+// The value types through which the rest of Parley handles certificates without depending on OpenSSL.
 #pragma once
 
 #include <cstdint>
@@ -10,11 +10,11 @@
 namespace parley::tls {
 
 template <class T>
-using Result = std::expected<T, std::string>;  // the error is for people
+using Result = std::expected<T, std::string>;  // The error is a message for the user.
 
 inline constexpr std::int64_t kDay_s = 86'400;
 
-// A certificate, followed by those that lead to its authority, and its private key.
+// A certificate, followed by the certificates of its issuers, and the certificate's private key.
 struct Credential {
   std::string chain_pem;
   std::string key_pem;
@@ -23,13 +23,13 @@ struct Credential {
 
 struct CertificateFacts {
   std::int64_t expires_unix_s = 0;
-  base::NodeId node;  // none: it is no node's
+  base::NodeId node;  // Unset if the certificate is not a node's certificate.
 };
 
-// Whom a client believes.
+// The settings with which a client verifies a server.
 struct Trust {
-  std::string authorities_pem;  // empty: those of the system
-  std::string name;             // that the server has to prove; empty: the host that is dialled
+  std::string authorities_pem;  // The trusted CAs. If empty, the system's CAs are trusted.
+  std::string name;  // The name that the server's certificate must have. If empty, the dialled host.
 };
 
 }  // namespace parley::tls

@@ -37,7 +37,7 @@ std::string date_problem(const X509& certificate, std::int64_t now_unix_s) {
   return ASN1_TIME_cmp_time_t(first, now_unix_s) > 0 ? "is not valid yet" + period : "";
 }
 
-// Starts the text of a problem that `certificate` has.
+// Returns the words that start a problem's text, which name `certificate` unless it is the leaf.
 std::string name_in_chain(const X509& certificate, bool is_leaf) {
   return is_leaf ? "" : "has a chain in which " + quoted_name(X509_get_subject_name(&certificate)) + " ";
 }
@@ -59,7 +59,7 @@ CertificateProblem current_problem(X509_STORE_CTX* context) {
                   "chain (certbot's fullchain.pem)"};
     case X509_V_ERR_DEPTH_ZERO_SELF_SIGNED_CERT:
     case X509_V_ERR_SELF_SIGNED_CERT_IN_CHAIN:
-      return {};  // a private root, which clients may have installed
+      return {};  // The chain ends in a private root, which clients may have installed.
     case X509_V_ERR_CERT_HAS_EXPIRED:
     case X509_V_ERR_CERT_NOT_YET_VALID:
       return {ProblemKind::invalid,

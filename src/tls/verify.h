@@ -13,12 +13,12 @@ namespace parley::tls {
 // proxy in front may serve the public name.
 enum class ProblemKind : std::uint8_t { none, missing_issuer, wrong_name, invalid, invalid_cluster_ca };
 
-// The label of the metric parley_certificate_problem.
+// Returns the value for the "kind" label of the metric parley_certificate_problem.
 [[nodiscard]] std::string_view name_of(ProblemKind kind);
 
 struct CertificateProblem {
   ProblemKind kind = ProblemKind::none;
-  std::string text;  // for the operator
+  std::string text;  // A message for the operator.
 };
 
 // Returns the most severe problem of the chain, ignoring host names. The text continues a sentence that
