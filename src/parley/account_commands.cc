@@ -1,4 +1,4 @@
-// register, login, logout, passwd, reset-password, delete-account, users.
+// The account commands: register, login, logout, passwd, reset-password, delete-account and users.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -12,10 +12,12 @@
 namespace parley::cli {
 namespace {
 
-// In each command that changes the profile, `progress` outlives the room for it, so that a signal that comes
-// late leaves nothing behind; and all of that is over before anything is printed: nobody may be there to
-// read.
+// Each command that changes the profile declares its Progress before its ReservedProfileFile. Signals are
+// therefore still handled while the temporary file exists, and a late signal cannot leave that file behind.
+// The command also saves the profile before it prints anything, because printing can block or fail if the
+// output has no reader.
 
+// Saves the new session in the profile if the write succeeded. Otherwise does nothing.
 template <class Answer>
 base::Result<void> keep_session(Session& session, ProfileRoom& room,
                                 const client::WriteOutcome<Answer>& outcome) {
@@ -24,7 +26,8 @@ base::Result<void> keep_session(Session& session, ProfileRoom& room,
                          : session.remember(room, done->answer.account(), done->answer.token());
 }
 
-// After finish(). A session that is lost is no place where scripts may go on.
+// Call after finish_write(). If the new session could not be saved, reports the error and returns a failure
+// code, because a script cannot continue without the session. Otherwise returns `code`.
 ExitCode tell_kept(const Session& session, const base::Result<void>& kept, ExitCode code) {
   if (kept) {
     return code;
@@ -39,8 +42,9 @@ bool is_wrong_password(const client::WriteOutcome<Answer>& outcome) {
   return refused != nullptr && refused->error.code == base::Code::unauthenticated;
 }
 
-// `write(password)`, and where that is wrong, with the line that it stood in: see Password. A request_id of
-// the caller's is for one content only.
+// Calls `write` with the password. If the cluster rejects the password, tries once more with the unstripped
+// input line (see Password::raw_line). There is no second attempt if the user gave a request id, because one
+// request id must not be used for two different requests.
 template <class Write>
 auto with_password(const Password& password, const std::string& request_id, const Write& write) {
   auto outcome = write(password.text);
@@ -125,7 +129,7 @@ ExitCode log_in(Session& session, const std::string& name) {
   return tell_kept(session, kept, code);
 }
 
-// Whatever it ended by: a session that has ended already is no use either.
+// True if the logout succeeded or the session had already ended. In both cases the saved token is useless.
 bool is_over(const client::WriteOutcome<v1::LogOutResponse>& outcome) {
   const auto* const refused = std::get_if<client::Refused>(&outcome);
   return refused == nullptr ? std::holds_alternative<client::Done<v1::LogOutResponse>>(outcome)
@@ -156,7 +160,7 @@ ExitCode log_out(Session& session, const std::string& request_id) {
   }
   const ExitCode code = session.finish(outcome, [](const v1::LogOutResponse&) { print_line("logged out"); });
   if (!kept) {
-    session.tell_not_kept(kept.error());  // nothing is lost by that
+    session.tell_not_kept(kept.error());  // The leftover token is harmless, so the exit code does not change.
   }
   return code;
 }
@@ -243,14 +247,14 @@ ExitCode delete_account(Session& session, const std::string& request_id) {
   const ExitCode code =
       session.finish(outcome, [](const v1::DeleteAccountResponse&) { print_line("account deleted"); });
   if (!kept) {
-    session.tell_not_kept(kept.error());  // nothing is lost by that
+    session.tell_not_kept(kept.error());  // The leftover token is harmless, so the exit code does not change.
   }
   return code;
 }
 
 struct UsersOptions {
   std::string pattern = "*";
-  std::uint64_t limit = 0;  // 0: all
+  std::uint64_t limit = 0;  // Zero means no limit.
   bool stale = false;
 };
 

@@ -1,4 +1,5 @@
-// sessions, and all of admin.
+// The `sessions` command and all subcommands of `admin`: registration, links, accounts, the audit log and
+// file limits.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -18,13 +19,13 @@
 namespace parley::cli {
 namespace {
 
-// What the command line says; lives as long as the commands.
+// The parsed arguments of all commands in this file. The commands share ownership of one instance.
 struct AdminWords {
-  std::string data;
+  std::string data;  // The --data folder. If set, calls go to its admin socket.
   std::string request_id;
   std::string name;
   std::string pattern;
-  std::optional<std::string> session_to_end;  // empty: all
+  std::optional<std::string> session_to_end;  // An empty string means all sessions.
   v1::Registration registration{};
   std::uint64_t uses = 0;
   std::uint64_t days = 0;
@@ -41,7 +42,7 @@ struct AdminWords {
 };
 using AdminWordsPtr = std::shared_ptr<AdminWords>;
 
-// "ACTION_LOGGED_IN": "logged in"
+// Converts the name of a protobuf enumerator to lowercase words: "ACTION_LOGGED_IN" becomes "logged in".
 std::string words_of(const std::string& enumerator) {
   std::string words = enumerator.substr(enumerator.find('_') + 1);
   std::ranges::transform(words, words.begin(),
@@ -73,7 +74,8 @@ ExitCode registration(Errand& errand, const AdminWords& typed) {
   return ExitCode::done;
 }
 
-// The link alone goes to standard output.
+// Creates an invitation or reset link, and prints it as a URL of the responding node's web app. Only the URL
+// goes to standard output, so that a script can capture it. `kind` is "invite" or "reset".
 template <class Response>
 ExitCode make_link(Errand& errand, const auto& request, std::string_view kind) {
   const auto status = errand.read<v1::GetStatusResponse>(v1::GetStatusRequest());
@@ -244,11 +246,12 @@ void add_door_commands(Command& admin, const AdminWordsPtr& typed) {
   revoking.run = as_errand(typed, revoke_link);
 }
 
+// A subcommand that sets an account's standing (ordinary, admin or disabled).
 struct StandingCommand {
   const char* name;
   v1::Standing standing;
   const char* about;
-  const char* done;
+  const char* done;  // Printed after the account's name on success.
 };
 constexpr auto kStandingCommands = std::to_array<StandingCommand>(
     {{"make-admin", v1::STANDING_ADMIN, "Let an account do all of this", " is an admin"},

@@ -62,7 +62,7 @@ void add_settings(Command& program, Settings& settings) {
        .may_follow_text = false}};
 }
 
-// Looked for by hand: what cannot be parsed has to be told as JSON too.
+// Looks for --json without the parser, so that an invalid command line can also be reported as JSON.
 bool wants_json(const std::vector<std::string>& words) {
   for (const std::string_view word : words) {
     if (word == "--") {
@@ -96,13 +96,15 @@ ProfileUse profile_use(const Parsed& parsed) {
   const bool has_data = data != parsed.values.end() && !data->second.empty();
   const std::string command = name_of(parsed.path);
   if (command == "parley cluster status") {
-    // With a login it also asks the other nodes.
+    // With a login, `cluster status --data` also queries the other nodes.
     return has_data ? ProfileUse::optional : ProfileUse::required;
   }
   return has_data || command.starts_with("parley cluster ") ? ProfileUse::none : ProfileUse::required;
 }
 
-// Whoever interrupts a command that changed nothing expects it to die of that, and a shell's loop with it.
+// Determines how the process exits after the command has returned `code`. If a signal interrupted a command
+// that changed nothing, the process terminates by that signal, so that a surrounding shell loop stops too. A
+// failure to write standard output turns success into a usage error, unless a write to the cluster succeeded.
 ExitCode end(const Session& session, ExitCode code) {
   if (code == ExitCode::unavailable && session.interrupted_by() != 0) {
     die_of(session.interrupted_by());

@@ -1,5 +1,7 @@
-// The commands of `parley`, put together: parses the command line, runs the one that was asked for.
-// Owned by: nobody. The main thread.
+// The `parley` program: builds the tree of commands, parses the command line and runs the selected command.
+// Also declares the helpers with which each *_command(s).cc file registers its commands.
+//
+// Used only on the main thread.
 #pragma once
 
 #include <string>
@@ -9,7 +11,7 @@
 
 namespace parley::cli {
 
-// Each adds a group of commands to the program.
+// Each of these functions adds one or more top-level commands to the program.
 void add_account_commands(Command& program);
 void add_message_commands(Command& program);
 void add_change_commands(Command& program);
@@ -24,20 +26,20 @@ void add_export_command(Command& program);
 void add_open_command(Command& program);
 void add_bench_command(Command& program);
 void add_demo_command(Command& program);
-// Or to `parley cluster`.
+// Each of these functions adds subcommands to `parley cluster`.
 void add_doctor_command(Command& cluster);
 void add_backup_command(Command& cluster);
 void add_tls_commands(Command& cluster);
 
-// A command with its examples at the end of its help.
+// Adds a subcommand to `parent` and returns it. `example` appears at the end of the subcommand's help.
 Command& add_command(Command& above, const std::string& name, const std::string& about,
                      const std::string& example);
-// --stale of what is read.
+// Returns the --stale option, with which a command makes stale reads.
 [[nodiscard]] Option stale_option(bool& into);
-// --request-id of a write: asks again for what ended as "outcome unknown".
+// Adds the --request-id option, with which a user retries a write whose outcome was unknown.
 void add_request_id(Command& command, std::string& request_id);
 
-// The program.
+// Runs the program and returns its exit code.
 [[nodiscard]] ExitCode run(int argc, char** argv);
 
 }  // namespace parley::cli

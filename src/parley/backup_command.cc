@@ -1,4 +1,4 @@
-// cluster backup.
+// The `cluster backup` command: streams a backup from the local node to a file or pipe, or verifies a backup.
 #include <fmt/format.h>
 #include <unistd.h>
 
@@ -26,6 +26,7 @@ base::Error bad_backup(const std::string& why) {
   return base::refused(base::Code::data_loss, "BAD_BACKUP", why);
 }
 
+// Returns a sink that discards the unpacked bytes, updates the progress line and aborts on an interrupt.
 backup::Unpacker::Sink shown_in(Progress& progress, std::string_view doing) {
   return [&progress, doing](std::string_view, std::uint64_t offset_bytes, const backup::Contents& contents) {
     const std::uint64_t size_bytes = std::max<std::uint64_t>(1, contents.state_bytes + contents.blob_bytes);
@@ -53,7 +54,8 @@ void warn_of_stale_backup(const Session& session) {
   }
 }
 
-// `more`: fields of JSON.
+// Prints the summary of a backup, or fails if the backup lacks blobs. `extra_json` holds additional fields
+// for the JSON output, each with a leading comma.
 ExitCode tell_backup(const Session& session, const std::string& file, const backup::Contents& contents,
                      const std::string& more, void (*print)(std::string_view) = print_line) {
   if (contents.lacking_blobs > 0) {

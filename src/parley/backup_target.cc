@@ -45,7 +45,7 @@ std::expected<BackupTarget, std::string> BackupTarget::open(const std::string& p
     return std::unexpected(target.path_ +
                            " is a terminal, and a backup is binary; redirect it or name a file");
   }
-  std::signal(SIGPIPE, SIG_IGN);  // a reader that exits early is reported as a write error
+  std::signal(SIGPIPE, SIG_IGN);  // Report a reader that exits early as a write error.
   return target;
 }
 
@@ -68,7 +68,7 @@ std::expected<void, std::string> BackupTarget::write(std::string_view bytes) {
   while (!bytes.empty()) {
     if (const ssize_t written = ::write(stream_.number(), bytes.data(), bytes.size()); written >= 0) {
       bytes.remove_prefix(static_cast<std::size_t>(written));
-    } else if (errno == EAGAIN) {  // the parent process passed a non-blocking pipe
+    } else if (errno == EAGAIN) {  // The parent process passed a non-blocking pipe.
       pollfd writable{.fd = stream_.number(), .events = POLLOUT, .revents = 0};
       ::poll(&writable, 1, -1);
     } else if (errno != EINTR) {
@@ -82,7 +82,7 @@ std::expected<void, std::string> BackupTarget::finish() {
   if (file_) {
     return file_->keep();
   }
-  // The stream may be redirected to a file. Pipes and sockets cannot be synced, and answer EINVAL.
+  // The stream may be redirected to a file. For pipes and sockets, fsync() fails with EINVAL.
   if (::fsync(stream_.number()) != 0 && errno != EINVAL) {
     return base::file_trouble("write", path_);
   }

@@ -1,4 +1,6 @@
-// BackupTarget: the destination of `parley cluster backup`, either a new file or a stream.
+// BackupTarget is the destination of `parley cluster backup`: either a new file or a stream.
+//
+// Used only on the main thread.
 #pragma once
 
 #include <expected>

@@ -1,4 +1,4 @@
-// bench send, read, mix, watch, failover.
+// Defines the options of `bench` and its subcommands send, read, mix, watch and failover.
 #include <memory>
 #include <string>
 #include <utility>
@@ -24,6 +24,7 @@ Option rate_option(const BenchOptionsPtr& into, const std::string& about) {
           .take = number_into(into->rate_per_s, 0.1, kMostPerSecond)};
 }
 
+// Adds the subcommand for one kind of benchmark, with the options that all kinds share.
 Command& add_kind(Command& bench, const BenchOptionsPtr& into, const std::string& about,
                   const std::string& example) {
   Command& command = add_command(bench, into->name, about, example);

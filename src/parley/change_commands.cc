@@ -1,4 +1,4 @@
-// show, edit, retract, react, pin, search.
+// The commands that show or change one message (show, edit, retract, react and pin), and the search command.
 #include <fmt/format.h>
 
 #include <cstring>
@@ -83,8 +83,9 @@ ExitCode show_message(Errand& errand, const ChangeWords& typed) {
   return ExitCode::done;
 }
 
-// The shell has taken the quotes from "a phrase" and in:"a room". What has some, or a word of search behind a
-// blank, is a whole query.
+// Restores the quotes that the shell removed from search terms such as "a phrase" and in:"a room". An
+// argument that contains a space gets quotes, unless it also contains quotes or search operators. Such an
+// argument is taken to be a complete query, and is returned unchanged.
 std::string with_quotes_again(const std::string& word) {
   const bool is_place = word.starts_with("in:");
   const std::string text = word.substr(is_place ? 3 : 0);

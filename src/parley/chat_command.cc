@@ -1,5 +1,8 @@
-// chat: an open conversation. The watch starts before the history is read, so that nothing falls in between;
-// what both bring is shown once (ChatLog).
+// The `chat` command: an interactive conversation in the terminal.
+//
+// The watch is opened before the history is fetched, so that no message can fall between the two.
+// ChatTranscript removes the resulting duplicates. The watch's thread and the ChatWorker pass their results
+// through a Mailbox, so only the main thread uses the terminal and the chat's state.
 #include <fmt/format.h>
 #include <poll.h>
 #include <unistd.h>
@@ -31,12 +34,13 @@ namespace {
 constexpr std::int32_t kHistoryMessages = 30;
 constexpr std::size_t kQuotedChars = 40;
 
-// The beginning of a message, to tell which one is meant.
+// Returns the first characters of a message in quotes, to identify the message in a status line.
 std::string quote(const std::string& body) {
   const std::string_view shown = beginning(body, kQuotedChars);
   return fmt::format("\"{}{}\"", terminal_line(shown), shown.size() < body.size() ? "..." : "");
 }
 
+// Returns the shell arguments that make `parley send` address this conversation.
 std::string whom_to_type(const ChatParties& parties) {
   if (parties.room_id == 0) {
     return fmt::format("{} --recipient-id {}", terminal_line(parties.peer), parties.peer_id);
@@ -50,8 +54,8 @@ std::string whom_to_type(const ChatParties& parties) {
 
 bool is_latin(char c) { return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z'); }
 
-// "/word" and what follows it. A path is text: /etc/hosts, and so are "/ 2", "//foo();" and what has
-// several lines.
+// Returns the trimmed line if it is a slash command: "/?", or "/word" with optional arguments. Returns
+// nullopt for ordinary text, which includes "/etc/hosts", "/ 2", "//foo();" and any text with several lines.
 std::optional<std::string_view> command_in(std::string_view line) {
   const std::string_view trimmed = base::trimmed(line);
   const std::string_view word = trimmed.substr(0, trimmed.find(' '));
@@ -60,6 +64,7 @@ std::optional<std::string_view> command_in(std::string_view line) {
   return is_command ? std::optional(trimmed) : std::nullopt;
 }
 
+// Compares `command` with the lowercase `name`, ignoring case.
 bool is_called(std::optional<std::string_view> command, std::string_view name) {
   return command && std::ranges::equal(*command, name, [](char typed, char letter) {
            return typed == letter || (is_latin(typed) && (typed | ' ') == letter);
@@ -101,11 +106,11 @@ class Chat final : public client::WatchHandler {
     }
     watch.reset();
     sender_->stop();
-    mailbox_.run_all();  // what became of the last sends
+    mailbox_.run_all();  // Show the outcomes of the last sends.
     return code_;
   }
 
-  // WatchHandler: the watch's thread.
+  // The WatchHandler methods run on the watch's thread.
   void on_connected(const std::string& server, std::uint64_t) override {
     mailbox_.post([this, server] {
       if (!history_was_asked_) {
@@ -218,7 +223,7 @@ class Chat final : public client::WatchHandler {
 
   void entered(std::optional<std::string> line) {
     if (line) {
-      line->erase(line->find_last_not_of("\r\n") + 1);  // of what was pasted
+      line->erase(line->find_last_not_of("\r\n") + 1);  // Pasted text may end with line breaks.
     }
     const auto command = line ? command_in(*line) : std::nullopt;
     if (!line || is_called(command, "/quit")) {
@@ -252,7 +257,7 @@ class Chat final : public client::WatchHandler {
   ChatLog log_;
   LineEditor editor_;
   std::unique_ptr<ChatSender> sender_;
-  std::vector<v1::WatchResponse> waiting_;  // events that came before the history
+  std::vector<v1::WatchResponse> waiting_;  // Events that arrived before the history was shown.
   bool history_was_asked_ = false;
   bool history_is_shown_ = false;
   bool in_trouble_ = false;
@@ -273,7 +278,7 @@ ExitCode chat(Session& session, const std::string& name) {
   if (::isatty(STDIN_FILENO) != 1 || ::isatty(STDOUT_FILENO) != 1) {
     return session.fail_usage("chat needs a terminal; scripts use send and watch");
   }
-  // Before the client's threads.
+  // Block the signals before the client starts its threads, which inherit the signal mask.
   std::optional<Signals> signals(std::in_place,
                                  std::initializer_list<int>{SIGINT, SIGTERM, SIGHUP, SIGWINCH, SIGCONT});
   if (name.starts_with('#')) {
@@ -296,7 +301,8 @@ ExitCode chat(Session& session, const std::string& name) {
     peer = session.client().get_account(request, call);
   }
   if (!peer) {
-    signals.reset();  // to find out why may take a moment
+    // fail() may spend seconds on diagnosing the connection, so let signals end the process.
+    signals.reset();
     return session.fail(peer.error());
   }
   if (session.interrupted_by() != 0) {

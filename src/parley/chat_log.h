@@ -1,6 +1,8 @@
-// ChatLog: which lines an open conversation shows, and when: every message once, however it came to be known
-// (the history, the watch, the answer to a send). Owned by: the chat command. Knows no network; the main
-// thread.
+// ChatTranscript turns messages and events into the lines that `parley chat` displays. A message can arrive
+// through the history, the watch and the response to a send, but it is displayed only once. The class does no
+// I/O.
+//
+// Used only on the main thread.
 #pragma once
 
 #include <cstdint>
@@ -13,23 +15,26 @@
 
 namespace parley::cli {
 
+// Identifies the open conversation, which is either a direct conversation or a room.
 struct ChatParties {
   std::uint64_t own_id = 0;
   std::uint64_t peer_id = 0;
-  std::string peer;           // its name, or "#room"
-  std::uint64_t room_id = 0;  // instead of a peer
+  std::string peer;           // The other account's name, or "#room".
+  std::uint64_t room_id = 0;  // Zero for a direct conversation.
 };
 
 class ChatLog {
  public:
   explicit ChatLog(ChatParties parties) : parties_(std::move(parties)) {}
 
-  // The line to show; nothing if it was shown already or belongs to another conversation of this account's
-  // own.
+  // Returns the line to display, or nullopt if the message was already displayed. A message of another
+  // conversation yields a short notice if it is addressed to this account or mentions it, and otherwise
+  // nullopt.
   [[nodiscard]] std::optional<std::string> message(const v1::Message& message);
+  // Returns the line to display, or nullopt if the event is irrelevant to this conversation.
   [[nodiscard]] std::optional<std::string> event(const v1::WatchResponse& event);
 
-  // Messages that were shown, are for us and not yet read; each is returned once.
+  // Returns the ids of displayed incoming messages that must be marked as read. Each id is returned once.
   [[nodiscard]] std::vector<std::uint64_t> take_unread();
 
   [[nodiscard]] const ChatParties& parties() const { return parties_; }

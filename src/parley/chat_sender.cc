@@ -9,8 +9,7 @@
 namespace parley::cli {
 namespace {
 
-// A conversation waits for its cluster longer than a command does: a message that was typed is worth a
-// minute.
+// Longer than the default timeout of a command, so that a short outage does not lose a typed message.
 constexpr std::chrono::seconds kSendTimeout{60};
 
 }  // namespace
@@ -45,7 +44,8 @@ void ChatSender::run(const std::stop_token& stop) {
     {
       std::unique_lock lock(mutex_);
       changed_.wait(lock, stop, [this] { return !jobs_.empty(); });
-      // After a stop the jobs that are left run too: each sees the stop, and says that it was not done.
+      // The queued jobs also run after a stop request. Each job sees the request and ends at once, and a send
+      // reports that its message was not sent.
       if (jobs_.empty()) {
         return;
       }
@@ -69,7 +69,8 @@ void ChatSender::send_now(const std::string& body, const std::stop_token& stop) 
   v1::SendMessageRequest request;
   request.set_room_id(parties_.room_id);
   request.set_recipient(parties_.room_id == 0 ? parties_.peer : "");
-  request.set_recipient_id(parties_.peer_id);  // never to another account that took the name (rule 17)
+  // Never send to another account that took over the name (rule 17).
+  request.set_recipient_id(parties_.peer_id);
   request.set_body(body);
   client::CallOptions call{.timeout = kSendTimeout, .stop = stop};
   call.on_retry = [this, body, told = std::optional<base::Outcome>()](const client::Retry& retry) mutable {
@@ -92,7 +93,7 @@ void ChatSender::mark_read(std::vector<std::uint64_t> ids) {
     }
     v1::MarkReadRequest request;
     request.mutable_message_ids()->Add(ids.begin(), ids.end());
-    // What is not marked now stays unread, and is shown as such the next time: no need to tell.
+    // A failure is not reported, because its only effect is that the messages stay unread.
     [[maybe_unused]] const auto outcome = client_.mark_read(request, {.stop = stop});
   });
 }

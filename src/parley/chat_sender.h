@@ -1,6 +1,7 @@
-// ChatSender: the thread that talks to the cluster while its user types: sends in the order they were
-// entered, marks what was shown as read, fetches history. Answers go to the mailbox. Owned by: the chat
-// command. Its methods: the main thread; callbacks run from the mailbox.
+// ChatWorker makes the blocking calls of `parley chat` on its own thread, so that the user can keep typing.
+// It sends messages, marks messages as read and fetches the history, in the order of the requests.
+//
+// Call its methods on the main thread. The callbacks are posted to the mailbox, so they also run there.
 #pragma once
 
 #include <condition_variable>
@@ -22,9 +23,11 @@ using SendOutcome = client::WriteOutcome<v1::SendMessageResponse>;
 
 struct ChatCallbacks {
   std::function<void(const std::string& body, const SendOutcome&)> on_sent;
-  // An attempt to send this failed: the first one, and the first after which the outcome is another.
+  // Called when an attempt to send fails and will be retried: for the first failure, and again whenever the
+  // outcome changes between refused and unknown.
   std::function<void(const std::string& body, const client::Retry&)> on_retry;
-  std::function<void(const base::Result<std::vector<v1::Message>>&)> on_history;  // oldest first
+  // Receives the messages oldest first.
+  std::function<void(const base::Result<std::vector<v1::Message>>&)> on_history;
 };
 
 class ChatSender {
@@ -34,8 +37,9 @@ class ChatSender {
   ChatSender(const ChatSender&) = delete;
   ChatSender& operator=(const ChatSender&) = delete;
 
-  // Gives up what is under way. What became of it, and of what had not begun, has been posted when this
-  // returns; this object is still needed to run that. What is asked for afterwards is not done.
+  // Cancels the running job and all queued jobs, and joins the thread. On return, their outcomes have been
+  // posted to the mailbox. This object must stay alive until the mailbox has run those callbacks. Jobs that
+  // are requested after stop() never run.
   void stop();
 
   void send(std::string body);
@@ -54,7 +58,7 @@ class ChatSender {
   const ChatCallbacks callbacks_;
   std::mutex mutex_;
   std::condition_variable_any changed_;
-  std::deque<Job> jobs_;  // guarded
+  std::deque<Job> jobs_;  // Guarded by mutex_.
   std::jthread thread_;
 };
 

@@ -1,4 +1,4 @@
-// cluster status, verify, add, remove, replace, transfer.
+// The `cluster` command and its subcommands status, verify, add, remove, replace and transfer.
 
 #include <fmt/format.h>
 
@@ -19,18 +19,18 @@ namespace parley::cli {
 namespace {
 
 constexpr std::chrono::milliseconds kLongestAnswer{1'500};
-constexpr std::uint64_t kMaxNodeId = 1'000'000;  // as of parleyd --id
+constexpr std::uint64_t kMaxNodeId = 1'000'000;  // The same limit as for parleyd --id.
 
-// What the command line says; lives as long as the commands.
+// The parsed arguments of all commands in this file. The commands share ownership of one instance.
 struct Typed {
-  std::string data;  // empty: parleyd's default
+  std::string data;  // The data folder. Empty means parleyd's default.
   std::uint64_t id = 0;
   std::string address;
   bool force = false;
 };
 using TypedPtr = std::shared_ptr<Typed>;
 
-// Has the node on this machine asked, and what came of it told by `tell`.
+// Sends an admin operation to the local node. On success, prints the line that `format_response` returns.
 template <class Answer>
 ExitCode order(Session& session, const Typed& typed, const std::string& what,
                const google::protobuf::Message& request,
@@ -95,14 +95,17 @@ ExitCode transfer(Session& session, const Typed& typed) {
                                                });
 }
 
-// A node whose disk hangs may still compare its state.
+// True if the node has not finished checking its files and is known to be running. A node whose disk hangs
+// may not respond about its files, but it counts as running if it responded to the state comparison.
 bool is_unread(const v1::NodeFiles& node, const v1::VerifyNodesResponse& states) {
   return !node.finished() && std::ranges::any_of(states.nodes(), [&node](const v1::ComparedNode& state) {
     return state.node_id() == node.node_id() && (!node.silent() || state.likeness() != v1::LIKENESS_SILENT);
   });
 }
 
-// Until all that run have read all their chunks; each answer takes a moment while they have not.
+// Polls until every running node has checked all its chunks. The loop needs no sleep, because the node delays
+// each response while a check is unfinished. Fails if a node makes no progress for three times the call's
+// timeout. Returns an empty response if the node's release cannot verify files.
 base::Result<v1::VerifyFilesResponse> verify_files(client::Admin& admin, const client::AdminCall& call,
                                                    const v1::VerifyNodesResponse& states,
                                                    Progress& progress) {
@@ -123,7 +126,8 @@ base::Result<v1::VerifyFilesResponse> verify_files(client::Admin& admin, const c
     }
     if (const std::string news = busy->SerializeAsString(); std::exchange(told, news) != news) {
       told_at = Clock::now();
-    } else if (Clock::now() - told_at > 3 * call.timeout) {  // its disk hangs, or it cannot read its state
+      // The node's disk hangs, or the node cannot read its state.
+    } else if (Clock::now() - told_at > 3 * call.timeout) {
       return std::unexpected(
           base::refused(base::Code::unavailable, "FILES_NOT_READ",
                         fmt::format("node {} gets no further with its files", busy->node_id())));
@@ -165,7 +169,8 @@ ExitCode verify(Session& session, const Typed& typed) {
              : ExitCode::done;
 }
 
-// Of the node whose folder was named: by that, no log-in is needed. The others answer whoever has one.
+// Implements `cluster status --data`. The local node is queried through its admin socket, which needs no
+// login. The other nodes are queried only if the profile has a session.
 ExitCode status_here(Session& session, const Typed& typed) {
   auto admin = connect_to_local_node(session, typed.data);
   if (!admin) {

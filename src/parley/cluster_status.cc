@@ -59,7 +59,8 @@ std::string row(std::uint32_t id, const v1::GetStatusResponse& view, const v1::N
                      addresses_of(named));
 }
 
-// It did not answer: what the leader knows of it. Followers hear of each other by chance only.
+// Formats the row of a node that was queried but did not respond. The row shows what the leader knows about
+// the node, because only the leader tracks replication progress. `leader` may be null.
 std::string silent_row(const v1::Node& node, const v1::GetStatusResponse* leader) {
   const v1::Node* const known = leader == nullptr ? nullptr : named_in(*leader, node.id());
   const std::string what = known == nullptr ? "no answer"
@@ -68,7 +69,7 @@ std::string silent_row(const v1::Node& node, const v1::GetStatusResponse* leader
   return fmt::format("{:>4}  {:<58}  {}", node.id(), what, addresses_of(&node));
 }
 
-// It was not asked: what the node that was knows of it.
+// Formats the row of a node that was not queried, from the status of the node that was (`observer`).
 std::string seen_row(const v1::Node& node, const v1::GetStatusResponse& by) {
   const bool learns = node.suffrage() == v1::SUFFRAGE_LEARNER;
   const std::string role = learns ? "learner" : node.id() == by.leader_id() ? "leader" : "follower";
@@ -77,8 +78,8 @@ std::string seen_row(const v1::Node& node, const v1::GetStatusResponse& by) {
   return fmt::format("{:>4}  {:<10}  {:<46}  {}", node.id(), role, what, addresses_of(&node));
 }
 
-// A cluster with learners tolerates fewer failures than its number of nodes suggests. Empty if all nodes
-// vote.
+// A cluster with learners tolerates fewer failures than its number of nodes suggests. Returns a note that
+// says so, or an empty string if all nodes are voters.
 std::string reduced_tolerance_note(const v1::GetStatusResponse& status) {
   std::vector<std::uint32_t> learners;
   int voters = 0;
@@ -101,7 +102,7 @@ std::string reduced_tolerance_note(const v1::GetStatusResponse& status) {
                      learners.size() == 1 ? "" : "s", fmt::join(learners, ", "));
 }
 
-// The one that says so in the newest term.
+// Returns the status of the node that claims to be leader in the highest term, or null if no node does.
 const v1::GetStatusResponse* leader_among(const NodeViews& views) {
   const v1::GetStatusResponse* leader = nullptr;
   for (const auto& [id, view] : views) {
@@ -143,7 +144,9 @@ NodeViews ask_all_nodes(const v1::GetStatusResponse& first, const client::Client
         one.connect_timeout = one.timeout;
         const client::CallOptions call{.stop = stop, .nobody_after = std::chrono::milliseconds(0)};
         auto status = client::Client(one).get_status({}, call);
-        if (!status && one.tls) {  // an organisation's certificate has the one name of them all
+        // An organisation's certificate may hold only one host name that all nodes share, so retry with the
+        // configured name.
+        if (!status && one.tls) {
           one.tls->name = options.servers.front().host;
           status = client::Client(one).get_status({}, call);
         }

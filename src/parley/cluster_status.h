@@ -1,5 +1,4 @@
-// ClusterStatus: what every node of a cluster that can be reached says of itself, as a table for people.
-// Owned by: `parley cluster status`. Its thread; asks the nodes on threads of its own.
+// Collects the status of every reachable node and formats the table of `parley cluster status`.
 #pragma once
 
 #include <chrono>
@@ -14,17 +13,18 @@
 
 namespace parley::cli {
 
-// By node id.
+// The status that each node reported about itself, by node id.
 using NodeViews = std::map<std::uint32_t, v1::GetStatusResponse>;
 
-// `first` with the answers of all other nodes that answer in time: asked at `options.servers` and at the
-// addresses that `first` names, all at once, each on its own. Of another cluster: left out.
+// Queries all addresses in `options.servers` and all client addresses listed in `first`, in parallel on one
+// thread each. Returns `first` together with the responses that arrive within `max_wait`. Responses from
+// another cluster are ignored.
 [[nodiscard]] NodeViews ask_all_nodes(const v1::GetStatusResponse& first,
                                       const client::ClientOptions& options, std::chrono::milliseconds longest,
                                       const std::stop_token& stop);
 
-// Every node that `first` names or that has answered; those that have not, as the leader or `first` sees
-// them.
+// Returns a table with a row for every node that is listed in `first` or has an entry in `statuses`. A node
+// without an entry is described from the leader's status if `were_all_queried`, and otherwise from `first`.
 [[nodiscard]] std::vector<std::string> status_table(const v1::GetStatusResponse& first,
                                                     const NodeViews& views, bool were_all_asked);
 

@@ -1,5 +1,4 @@
-// What `parley cluster verify` says: for people a line for each node, for scripts an exit code.
-// Owned by: nobody. Any thread.
+// Turns the results of `parley cluster verify` into tables with one row per node, and into an exit code.
 #pragma once
 
 #include <string>
@@ -11,9 +10,10 @@
 namespace parley::cli {
 
 [[nodiscard]] std::vector<std::string> verdict_table(const v1::VerifyNodesResponse& answer);
-// None where there are no files.
+// Returns no lines if the response lists no nodes, as in a cluster without files.
 [[nodiscard]] std::vector<std::string> verdict_table(const v1::VerifyFilesResponse& answer);
-// done: all that have told have the same; refused: one has not; unavailable: nobody has told yet.
+// Returns `done` if all nodes that reported a state hash agree, `refused` if any of them differs, and
+// `unavailable` if no node has reported yet.
 [[nodiscard]] ExitCode exit_code_of(const v1::VerifyNodesResponse& answer);
 
 }  // namespace parley::cli

@@ -1,4 +1,4 @@
-// The groups in which `parley --help` lists the commands.
+// The groups under which `parley --help` lists the commands.
 #pragma once
 
 #include "parley/command_line.h"

@@ -19,7 +19,8 @@ bool is_letter(char c) { return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z')
 
 std::string_view name_in(std::string_view word) { return word.substr(0, word.find('=')); }
 
-// -x, --name, --name=value: what people write only where they mean an option, or text about one.
+// True for words of the form -x, --name and --name=value. Other words with a leading dash, such as "-1" and
+// "-->", are ordinary arguments.
 bool looks_like_option(std::string_view word) {
   std::string_view name = name_in(word);
   if (!name.starts_with('-')) {
@@ -52,12 +53,13 @@ std::vector<std::string_view> names_of(const Named& all) {
   return names;
 }
 
+// Returns "; did you mean X?" if `typed` is close to one of `names`, and otherwise an empty string.
 std::string meant(std::string_view typed, const std::vector<std::string_view>& names) {
   const auto closest = base::closest_name(typed, names);
   return closest ? fmt::format("; did you mean {}?", *closest) : "";
 }
 
-// Appends the paths of all commands below `above`, at any depth.
+// Appends the paths of all commands below `parent`, at any depth.
 void collect_commands(const CommandPath& above, std::vector<CommandPath>& all) {
   for (const Command& command : above.back()->commands) {
     CommandPath path = above;
@@ -126,13 +128,15 @@ class Parser {
   }
 
  private:
+  // Records a usage error, unless an earlier one was recorded.
   void mistake(std::string what) {
     if (mistake_.empty()) {
       mistake_ = std::move(what);
     }
   }
 
-  // `parley backup --help` explains `parley cluster backup`.
+  // Returns the command whose help to print. An unknown command with exactly one suggestion resolves to that
+  // suggestion, so `parley backup --help` explains `parley cluster backup`.
   [[nodiscard]] CommandPath help_path() const { return likely_.size() == 1 ? likely_.front() : path_; }
 
   void take_unknown_command(const std::string& word) {
@@ -189,7 +193,8 @@ class Parser {
     return names;
   }
 
-  // From here to the end: then no word of a text is among them.
+  // True if all remaining words are options or their values, which means that the free-text argument has
+  // ended.
   [[nodiscard]] bool rest_is_options() const {
     for (std::size_t at = at_; at < words_.size(); ++at) {
       if (!looks_like_option(words_[at])) {
@@ -259,6 +264,8 @@ class Parser {
     }
   }
 
+  // Reports the errors that show only after the last word: unexpected words, or a missing command or
+  // argument.
   void look_at_the_end() {
     const Command& command = *path_.back();
     if (has_unknown_command_) {
@@ -287,16 +294,16 @@ class Parser {
   const std::vector<std::string>& words_;
   std::size_t at_ = 0;
   CommandPath path_;
-  std::size_t argument_ = 0;  // the next to be taken
-  std::size_t taken_ = 0;     // words of it
+  std::size_t argument_ = 0;  // The index of the argument that receives the next word.
+  std::size_t taken_ = 0;     // How many words that argument has received.
   bool options_are_over_ = false;
   bool has_unknown_command_ = false;
-  bool may_be_text_ = false;  // what was not expected
+  bool may_be_text_ = false;  // An unexpected word may have been meant as free text.
   bool has_help_command_ = false;
-  std::vector<CommandPath> likely_;  // what an unknown command may stand for
+  std::vector<CommandPath> likely_;  // The commands that an unknown command may stand for.
   std::map<std::string, std::string> given_;
   std::vector<std::string> unexpected_;
-  std::string mistake_;  // the first
+  std::string mistake_;  // The first usage error.
 };
 
 std::string row(const std::string& name, const std::string& about) {

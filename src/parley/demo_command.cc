@@ -1,4 +1,4 @@
-// demo.
+// Defines the options of the `demo` command. The demo itself is in the demo folder.
 #include <fmt/format.h>
 
 #include <filesystem>
@@ -13,7 +13,7 @@
 namespace parley::cli {
 namespace {
 
-// parleyd lies beside this program.
+// Returns the path of parleyd, which is expected in the same folder as this program.
 std::filesystem::path parleyd() {
   std::error_code error;
   return std::filesystem::read_symlink("/proc/self/exe", error).parent_path() / "parleyd";

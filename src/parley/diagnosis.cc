@@ -17,14 +17,16 @@ constexpr double kClockApart_s = 5;
 constexpr double kOneDay_s = 86'400;
 constexpr double kRenewWithin_s = 14 * kOneDay_s;
 
-// Without its subject, and of "node N".
+// The result of one check of one node, or nullopt if the check passed. diagnose() fills in the subject and
+// puts "node N" before the description.
 using Complaint = std::optional<Finding>;
 
 Complaint complain(Health health, std::string what, std::string cure) {
   return Finding{{}, health, std::move(what), std::move(cure)};
 }
 
-// Recovery splits a cluster that is still alive, so it is mentioned only if most voters do not answer.
+// Recovery from one survivor would split a cluster that is still running, so it is suggested only if no
+// majority of the voters responds.
 std::string cure_for_no_writes(const std::vector<NodeSeen>& nodes) {
   const auto is_running = [](const NodeSeen& node) {
     return node.report ? !node.report->is_foreign : node.is_heard;
@@ -170,7 +172,8 @@ Finding of_versions(const std::vector<NodeSeen>& nodes) {
           differ ? "upgrade the other nodes to " + by_version.rbegin()->first + ", one at a time" : ""};
 }
 
-// A node that cannot write may be the one that is cut off, so it cannot tell whether another node is gone.
+// If the local node cannot write, it may itself be cut off. In that case the remedy does not suggest
+// replacing the other node, which may well be running.
 std::string cure_for_closed_ports(const NodeSeen& node, bool is_writable) {
   if (node.report || node.is_heard) {
     return "it runs: look at its addresses, at DNS and at the firewall";

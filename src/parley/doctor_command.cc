@@ -1,4 +1,5 @@
-// cluster doctor: looks at all nodes at once, by what they show everybody, and prints the diagnosis.
+// The `cluster doctor` command: probes the ports, /metrics and /readyz of all nodes in parallel, which needs
+// no login, and prints the resulting diagnosis.
 #include <fmt/format.h>
 #include <google/protobuf/struct.pb.h>
 #include <google/protobuf/util/json_util.h>
@@ -35,6 +36,7 @@ std::vector<std::string> reasons_in(const std::string& readiness) {
   return reasons;
 }
 
+// Reads the node's /metrics and /readyz. Returns nullopt if the node does not respond with its metrics.
 std::optional<NodeReport> report_of(const base::Address& address, const std::string& cluster_id,
                                     tls::Line::Time deadline) {
   const double asked_s = wall_clock_s();
@@ -66,7 +68,7 @@ std::optional<NodeReport> report_of(const base::Address& address, const std::str
 }
 
 NodeSeen examine(const v1::Node& node, const std::string& cluster_id, tls::Line::Time deadline) {
-  // A node that has never run has told none.
+  // A node that has never run has announced no addresses. Its ports are zero here.
   const auto clients = base::parse_address(node.client_addr()).value_or(base::Address());
   const auto peers = base::parse_address(node.peer_addr()).value_or(base::Address());
   const auto page = base::parse_web_address(node.http_addr()).value_or(base::WebAddress()).at;
@@ -74,7 +76,8 @@ NodeSeen examine(const v1::Node& node, const std::string& cluster_id, tls::Line:
     return at.port != 0 && tls::Line::connect(at, deadline, std::chrono::seconds(1)).has_value();
   };
   auto peers_answer = std::async(std::launch::async, answers, peers);
-  // A container's published port, or one behind a proxy: that localhost is not this one.
+  // If only the web app's address is a loopback address, it refers to a container's published port or to a
+  // proxy on the node's machine. It cannot be probed from here.
   const bool is_page_elsewhere = page.is_loopback() && !peers.is_loopback();
   auto page_answers = std::async(std::launch::async, [&] { return is_page_elsewhere || answers(page); });
   NodeSeen seen{.id = node.id(),
@@ -101,7 +104,8 @@ NodeSeen examine(const v1::Node& node, const std::string& cluster_id, tls::Line:
   return seen;
 }
 
-// The last admin may have left. Nothing: there are no accounts, or the node cannot tell.
+// Returns whether any account is an admin; the last admin may have deleted its account. Returns nullopt if
+// there are no accounts or the call fails.
 std::optional<bool> has_admin(client::Admin& node, std::chrono::milliseconds timeout) {
   std::optional<bool> found;
   v1::ListPeopleRequest request;

@@ -1,5 +1,8 @@
-// Errand: the calls of a simple command, with their progress, trouble and exit code: as the profile's
-// account, or as the operator of the node on this machine. Owned by: the command. The main thread.
+// RpcHelper makes the calls of a simple command. It shows progress, prints errors and turns outcomes into
+// exit codes. The calls run either as the profile's account, or as the operator through the local node's
+// admin socket.
+//
+// Used only on the main thread.
 #pragma once
 
 #include <algorithm>
@@ -17,15 +20,17 @@ namespace parley::cli {
 
 class Errand {
  public:
-  // As the account.
+  // Creates a helper that makes calls as the profile's account.
   explicit Errand(Session& session) : session_(session) {}
-  // `data`: the node's folder; empty: as the account. Not called where there is neither, which has been told.
+  // Runs `command` as the operator of the node whose data folder is `data`, or as the profile's account if
+  // `data` is empty. If the node is unreachable or there is no login, prints an error instead of running
+  // `command`.
   static ExitCode run(Session& session, const std::string& data,
                       const std::function<ExitCode(Errand&)>& command);
 
   [[nodiscard]] Session& session() const { return session_; }
 
-  // An error has been told, with `about` before it.
+  // Makes a read call. On failure, prints the error with `error_prefix` before it and returns the exit code.
   template <class Response>
   std::expected<Response, ExitCode> read(const google::protobuf::Message& request,
                                          const std::string& about = {}) {
@@ -43,7 +48,8 @@ class Errand {
     return *std::move(answer);
   }
 
-  // `tell(answer)` prints what people want to know; with --json the answer is printed.
+  // Makes a write call and reports its outcome. On success, `on_done(response)` prints the result. With
+  // --json, the response is printed instead.
   template <class Response>
   ExitCode write(const auto& request, const std::function<void(const Response&)>& tell) {
     Progress progress("asking");
@@ -61,7 +67,8 @@ class Errand {
     return write<Response>(request, [&done](const Response&) { print_line(done); });
   }
 
-  // A line for each item of all pages, up to `limit`: `line_of(item)`, or JSON.
+  // Fetches all pages of a list, up to `limit` items, and prints each item as `format_item(item)` or as JSON.
+  // `items` is the response's accessor for the repeated field.
   template <class Response, class Item>
   ExitCode list(auto&& request, const google::protobuf::RepeatedPtrField<Item>& (Response::*items)() const,
                 const auto& line_of, std::uint64_t limit = UINT64_MAX) {
@@ -93,7 +100,8 @@ class Errand {
     return ExitCode::done;
   }
 
-  // By its name, with or without the #. An error has been told.
+  // Looks up a room by its name, with or without the leading #. On failure, prints the error and returns the
+  // exit code.
   [[nodiscard]] std::expected<v1::Room, ExitCode> room(const std::string& name, bool stale = false);
 
  private:
@@ -101,7 +109,8 @@ class Errand {
   std::optional<client::Admin> local_;
 };
 
-// What a Command runs: `command(errand, *typed)`.
+// Returns a function for Command::run that calls `command(rpc, *args)`. If `args` has a non-empty `data`
+// field, the calls go to the admin socket in that folder.
 auto as_errand(auto typed, auto command) {
   return [typed, command](Session& session) {
     std::string data;

@@ -14,7 +14,7 @@ namespace {
 
 constexpr std::string_view kBodyIndent = "        ";
 
-// By the number of a change; the first for those that are not known.
+// Returns the verb for a protobuf enum value. A value that this release does not know gets the first verb.
 template <std::size_t Count>
 const char* verb_of(int change, const std::array<const char*, Count>& verbs) {
   return verbs.at(static_cast<std::size_t>(change) < Count ? static_cast<std::size_t>(change) : 0);

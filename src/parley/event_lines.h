@@ -1,4 +1,4 @@
-// Messages and events as lines for people, with nothing that a terminal obeys. Owned by: nobody. Any thread.
+// Formats messages, events and profiles as readable lines. All text from users is escaped for the terminal.
 #pragma once
 
 #include <cstdint>
@@ -9,16 +9,17 @@
 
 namespace parley::cli {
 
-// Of a list: id, time, who to whom, its marks, and the body.
+// Formats a message for a list: id, time, sender, recipient, annotations and body.
 [[nodiscard]] std::string message_line(const v1::Message& message);
-// " (edited) (👍 2)": they stand before the body, which could forge them.
+// Returns a message's annotations, such as " (edited) (👍 2)". Print them before the body, so that a sender
+// cannot forge them with the body's text.
 [[nodiscard]] std::string marks_of(const v1::Message& message);
-// Of those, " (file 17, report.pdf, 2 MB)".
+// Returns only the annotations for attached files, such as " (file 17, report.pdf, 2 MB)".
 [[nodiscard]] std::string file_marks_of(const v1::Message& message);
 [[nodiscard]] std::string event_line(const v1::WatchResponse& event);
 [[nodiscard]] std::string profile_line(const v1::Profile& profile);
 
-// Another's direct message, or a mention.
+// True if the message is from another account, and is either a direct message to `account_id` or mentions it.
 [[nodiscard]] bool calls_for(const v1::Message& message, std::uint64_t account_id);
 
 }  // namespace parley::cli

@@ -26,7 +26,9 @@ ExitCode exit_code_of(const base::Error& error) {
     case base::Code::aborted:
     case base::Code::cancelled:
       return ExitCode::unavailable;
-    case base::Code::resource_exhausted:  // overload; a limit of the request itself names its field
+    // An error that names a field means that the request exceeds a limit. Without a field, the node is
+    // overloaded.
+    case base::Code::resource_exhausted:
       return error.field.empty() ? ExitCode::unavailable : ExitCode::refused;
     default:
       return ExitCode::refused;

@@ -1,5 +1,4 @@
-// ExitCode: how `parley` tells a script what became of its command (docs/cli.md).
-// Owned by: nobody, values.
+// The exit codes of `parley`, on which scripts may rely (see docs/cli.md).
 #pragma once
 
 #include <cstdint>
@@ -11,16 +10,18 @@ namespace parley::cli {
 
 enum class ExitCode : std::uint8_t {
   done = 0,
-  refused = 1,      // nothing happened
-  usage = 2,        // the command line is wrong, or this is no place to run it; a write that was done says so
-  unavailable = 3,  // nothing happened, and the same command may work later
-  unknown = 4,      // it may have happened
+  refused = 1,  // The command was refused and had no effect.
+  // The command line is wrong, or the environment is unsuitable (for example, there is no terminal). If a
+  // write succeeded nevertheless, the error message says so.
+  usage = 2,
+  unavailable = 3,  // The command had no effect, and may succeed later.
+  unknown = 4,      // The write may or may not have taken effect.
 };
 
-// An error of the command line, or of where it is run: no node was asked.
+// Returns an error about the command line or the local environment, rather than one from a node.
 [[nodiscard]] base::Error usage_error(std::string what);
 
-// Of such an error, of a read, or of a write whose outcome is "refused".
+// Returns the exit code for a usage error, a failed read or a refused write. Not for unknown outcomes.
 [[nodiscard]] ExitCode exit_code_of(const base::Error& error);
 
 }  // namespace parley::cli

@@ -1,4 +1,5 @@
-// export: all that an account sees, for programs and for people. A page of messages is in memory at a time.
+// The `export` command: writes all messages that an account can see as JSON lines and as an HTML page. Only
+// one page of messages is in memory at a time.
 #include <fmt/format.h>
 #include <sys/stat.h>
 
@@ -43,7 +44,7 @@ struct ExportWords {
   bool has_files = false;
 };
 
-using Peers = std::map<std::uint64_t, std::string>;  // by conversation
+using Peers = std::map<std::uint64_t, std::string>;  // HTML-escaped titles, by conversation id.
 
 std::string html_text(std::string_view text) {
   std::string html;
@@ -58,7 +59,7 @@ class Export {
   Export(Session& session, ExportWords typed, base::NewFile json, base::NewFile html)
       : session_(session), typed_(std::move(typed)), json_(std::move(json)), html_(std::move(html)) {}
 
-  // How many messages.
+  // Returns the number of exported messages.
   [[nodiscard]] base::Result<std::uint64_t> run() {
     const auto peers = find_peers();
     auto done = peers ? write_head(*peers) : std::unexpected(peers.error());
@@ -84,8 +85,8 @@ class Export {
     return of_file(written ? html_.write(html) : written);
   }
 
-  // Twice through the list: a conversation that gets a message meanwhile moves to a page that was read
-  // already.
+  // Lists the direct conversations and the joined rooms. The conversations are listed twice, because one that
+  // receives a message during the first pass can move to a page that was already read.
   base::Result<Peers> find_peers() {
     Peers peers;
     v1::ListConversationsRequest request;
@@ -108,7 +109,7 @@ class Export {
     request.set_joined_only(true);
     do {
       const auto page = session_.client().read<v1::ListRoomsResponse>(request, session_.call(progress_));
-      if (!page) {  // an older release has none
+      if (!page) {  // A node of an older release has no rooms, and responds with UNIMPLEMENTED.
         return page.error().code == base::Code::unimplemented ? base::Result<Peers>(peers)
                                                               : std::unexpected(page.error());
       }
@@ -129,9 +130,10 @@ class Export {
     return write({}, html + "</ul>\n");
   }
 
-  // What is there already is whole: of another message, or of an attempt before.
+  // Downloads a file to `path`. An existing file is skipped: it was saved for another message or by an
+  // earlier export, and it is complete because files get their final name only after the download.
   base::Result<void> save_file(const v1::File& file, const std::filesystem::path& path) {
-    std::error_code ignored;  // NewFile will say
+    std::error_code ignored;  // NewFile::begin() reports any problem with the path.
     if (std::filesystem::exists(path, ignored)) {
       return {};
     }
@@ -150,7 +152,8 @@ class Export {
     return done ? of_file(saved->keep()) : done;
   }
 
-  // As HTML. One that cannot be had is no reason to go without the rest.
+  // Returns the HTML for a message's files, and downloads the files if --files was given. A deleted or lost
+  // file is noted in the HTML and does not abort the export.
   base::Result<std::string> files_of(const v1::Message& message) {
     if (!typed_.has_files) {
       return html_text(file_marks_of(message));

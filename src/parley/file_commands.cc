@@ -1,4 +1,4 @@
-// files, get.
+// The file commands: files, get and delete-file.
 #include <fmt/format.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -88,6 +88,7 @@ ExitCode delete_file(Errand& errand, const FileWords& typed) {
   return errand.write<v1::DeleteFileResponse>(request, fmt::format("file {} is deleted", typed.id));
 }
 
+// Returns `output` if it names a file. If it is empty or a folder, appends the file's sanitized name.
 std::string place_for(const v1::File& file, const std::string& output) {
   if (std::error_code ignored; !output.empty() && !std::filesystem::is_directory(output, ignored)) {
     return output;
@@ -95,7 +96,7 @@ std::string place_for(const v1::File& file, const std::string& output) {
   return std::filesystem::path(output) / harmless_name(file.name());
 }
 
-// No `into`: to standard output.
+// Downloads the file to `destination`, or to standard output if `destination` is null.
 ExitCode fetch_file(Session& session, const v1::File& file, bool stale, base::NewFile* into) {
   Progress progress(transfer_line(file, 0));
   client::Client carrier(client::patient(session.client_options()));

@@ -35,23 +35,24 @@ std::unexpected<base::Error> password_in_no_utf8() {
                        "the password is not UTF-8; save it as UTF-8");
 }
 
-// In another way that looks like UTF-8: zeros and the controls after them are UTF-16 without its mark, an
-// escape with a dollar sign is Japanese mail. Nobody writes these.
+// True if text that is valid UTF-8 is probably in another encoding. Bytes 0 to 6 indicate UTF-16 without a
+// byte-order mark, and ESC $ indicates ISO-2022-JP. Neither occurs in typed text.
 bool is_encoded(std::string_view text) {
   constexpr char kLastOfUtf16 = 6;
   return std::ranges::any_of(text, [](char c) { return c >= 0 && c <= kLastOfUtf16; }) ||
          text.contains("\x1b$");
 }
 
-// As nodes have it: capitals are the same letters.
+// Accepts capital letters, because the nodes treat names as case-insensitive.
 bool is_name_char(char c) {
   return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '.' || c == '_' ||
          c == '-';
 }
 
-// Standard input without its last line end.
+// Returns the content of standard input without its final line break.
 base::Result<std::string> read_body() {
-  // Enough to be too long in any case: a line end of UTF-16 has four bytes.
+  // Read enough that any longer input also exceeds the limit after conversion. The worst case is a CR LF in
+  // UTF-16, whose four bytes become one.
   std::string bytes(4 * (base::kMaxBodyBytes + 4), '\0');
   const std::size_t length_bytes = std::fread(bytes.data(), 1, bytes.size(), stdin);
   if (std::ferror(stdin) != 0) {
@@ -76,11 +77,12 @@ base::Result<std::string> body_of(const std::vector<std::string>& words) {
   for (const std::string& word : words) {
     body += (&word == words.data() ? "" : " ") + word;
   }
-  // "$(cat letter.txt)" of a file from Windows ends with half a line end.
+  // For a file with Windows line endings, "$(cat letter.txt)" strips the final LF but leaves the CR.
   if (body.ends_with('\r')) {
     body.pop_back();
   }
-  // Of UTF-16 a shell has left half the bytes: that is refused, and not guessed at.
+  // The shell drops the NUL bytes of UTF-16 text, so such text cannot be decoded reliably. It is returned
+  // unchanged, and check_body() rejects it.
   return is_utf8(body) ? base::plain_text(body) : body;
 }
 
@@ -137,7 +139,7 @@ base::Result<void> check_new_password(std::string_view password) {
     return good;
   }
   if (password.contains('\0')) {
-    return password_in_no_utf8();  // but UTF-16 without its mark
+    return password_in_no_utf8();  // NUL bytes indicate UTF-16 without a byte-order mark.
   }
   if (terminal_line(password) != password) {
     return invalid_input("INVALID_PASSWORD", "password", "what can be typed",

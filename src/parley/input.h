@@ -1,6 +1,5 @@
-// What people give, as far as it can be told to be wrong before a node is asked, or another question: names,
-// bytes that no text of the API can carry, messages with nothing to read. Every other rule is the nodes' own.
-// Owned by: nobody. Any thread.
+// Checks of user input that need no node: the syntax of names, sizes, invalid UTF-8 and blank messages. They
+// let a command fail before it makes a call or shows another prompt. The nodes enforce all other rules.
 #pragma once
 
 #include <cstddef>
@@ -14,17 +13,18 @@ namespace parley::cli {
 
 [[nodiscard]] base::Result<void> check_name(std::string_view name);
 [[nodiscard]] base::Result<void> check_pattern(std::string_view pattern);
-// The words of a command line, or for "-" standard input.
+// Returns the words joined by spaces. If the only word is "-", reads the body from standard input instead.
 [[nodiscard]] base::Result<std::string> body_of(const std::vector<std::string>& words);
 [[nodiscard]] base::Result<void> check_body(std::string_view body);
-// Also that there is one at all: nobody has an empty password.
+// Checks that the password is valid UTF-8, not empty and not too long.
 [[nodiscard]] base::Result<void> check_password(std::string_view password);
-// One that is made up now: also that it is long enough, and that it can be typed again.
+// Like check_password(), but also requires the minimum length, and rejects control and invisible characters,
+// which would be hard to type again.
 [[nodiscard]] base::Result<void> check_new_password(std::string_view password);
 
-// Several times as long as a token is, and far less than a header takes.
+// Several times the length of a real token, and far below the size limit of an HTTP header.
 inline constexpr std::size_t kMaxTokenBytes = 256;
-// A token travels in a header, which carries less than a file may hold.
+// True if the token can be sent in an HTTP header. A damaged profile may contain a token that cannot.
 [[nodiscard]] bool can_be_sent_as_token(std::string_view token);
 
 }  // namespace parley::cli

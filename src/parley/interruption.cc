@@ -31,7 +31,8 @@ Interruption::Interruption(SignalRules rules)
 Interruption::~Interruption() {
   end_.post([] {});
   thread_.join();
-  take_all();  // one that is still there would kill before the outcome is told
+  // A pending signal would terminate the process as soon as it is unblocked, before the outcome is printed.
+  take_all();
 }
 
 void Interruption::ends_at_once(bool ends) {

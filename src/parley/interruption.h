@@ -1,6 +1,8 @@
-// Interruption: SIGINT, SIGTERM and SIGHUP while a call runs. The call is asked to end, so that a write can
-// still say what is known of it, and by which request_id to ask again. Owned by: what lasts as long as the
-// call; made before any other thread. Its own thread waits for signals.
+// InterruptHandler catches SIGINT, SIGTERM and SIGHUP while a call runs, and turns them into a stop request.
+// An interrupted write can then still report its outcome and the request id for a retry.
+//
+// The handler waits for signals on its own thread. Create it before other threads start, so that they inherit
+// the blocked signal mask.
 #pragma once
 
 #include <atomic>
@@ -14,19 +16,20 @@
 
 namespace parley::cli {
 
-// Ends the process as the signal does that nobody asked for.
+// Terminates the process by the default action of `signal`, even if the signal is blocked or handled.
 void die_of(int signal);
 
 struct SignalRules {
-  // A second signal ends the process: nobody waits for the rest. Else all of them only ask to stop.
+  // If true, a second signal terminates the process at once. If false, every signal only requests a stop.
   bool again_ends = true;
-  // What comes sooner was meant for what ran before, as the second of two quick Ctrl-C.
+  // Signals are ignored for this long after construction. Such a signal was meant for the previous step, like
+  // the second of two quick Ctrl-C presses.
   std::chrono::milliseconds deaf_for{0};
 };
 
 class Interruption {
  public:
-  // The first signal that came, 0: none. Outlives the Interruption.
+  // Holds the number of the first signal received, or zero. Stays valid after the handler is destroyed.
   using Signal = std::shared_ptr<const std::atomic<int>>;
 
   explicit Interruption(SignalRules rules = {});
@@ -34,11 +37,11 @@ class Interruption {
   Interruption(const Interruption&) = delete;
   Interruption& operator=(const Interruption&) = delete;
 
-  // Stops at the first signal.
+  // The first signal requests a stop on this token.
   [[nodiscard]] std::stop_token stop_token() const { return stop_.get_token(); }
   [[nodiscard]] Signal signal() const { return signal_; }
-  // While this is so, a signal ends the process as if nobody had asked for it: there is nothing to tell. So
-  // does one that came before, and by default a second signal at any time.
+  // While enabled, any signal terminates the process at once. Use this when there is no outcome to report.
+  // Enabling it also terminates the process if a signal was received earlier.
   void ends_at_once(bool ends);
 
  private:

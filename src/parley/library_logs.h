@@ -1,10 +1,10 @@
-// What the libraries below would write to the terminal of whoever runs `parley`: nothing, since every error
-// of theirs that matters comes back as an error of a call. Owned by: nobody. Once, before anything else.
+// Turns off the log output of gRPC and protobuf. Every error of theirs that matters is also returned as the
+// error of a call.
 #pragma once
 
 namespace parley::cli {
 
-// gRPC's stay where GRPC_VERBOSITY asks for them.
+// Call once at startup. gRPC keeps logging if the environment variable GRPC_VERBOSITY is set.
 void silence_libraries();
 
 }  // namespace parley::cli

@@ -1,6 +1,6 @@
 #include "parley/line_editor.h"
 
-// readline's headers want this one first.
+// readline's headers need <cstdio> to be included first.
 #include <cstdio>
 // clang-format off
 #include <readline/readline.h>
@@ -22,16 +22,17 @@
 namespace parley::cli {
 namespace {
 
-// readline calls a plain function and keeps its state in globals: this is the one that belongs to us.
+// readline's callbacks are plain functions without a context argument, so they find the editor here.
 LineEditor*& the_editor() {
   static LineEditor* editor = nullptr;
   return editor;
 }
 
-// Enter. The line is taken off the screen: what becomes of it is told instead.
+// Handles Enter. The input line is erased from the screen, because the caller prints its result instead.
 int on_enter(int count, int key) {
   the_editor()->take_line(rl_line_buffer);
-  rl_delete_text(0, rl_end);  // so that readline can bring it back, where it was one of the history
+  // This deletion can be undone, so readline can restore the line if it was a history entry.
+  rl_delete_text(0, rl_end);
   rl_point = 0;
   return rl_newline(count, key);
 }
@@ -49,7 +50,8 @@ ScreenSize screen_size() {
           .columns = static_cast<std::size_t>(std::max(columns, 1))};
 }
 
-// When the terminal gets narrower. The others cut them off.
+// True if the terminal rewraps existing rows when its window gets narrower. xterm, GNU screen, the Linux
+// console and rxvt truncate the rows instead.
 bool breaks_rows_anew() {
   const char* const name = std::getenv("TERM");
   const std::string_view terminal = name == nullptr ? "" : name;
@@ -66,7 +68,8 @@ void bind_enter() {
   for (Keymap keys : {emacs_standard_keymap, vi_insertion_keymap, vi_movement_keymap}) {
     rl_bind_key_in_map('\r', on_enter, keys);
     rl_bind_key_in_map('\n', on_enter, keys);
-    rl_unbind_function_in_map(rl_insert_comment, keys);  // it would send "#" and the line
+    // This function would submit the line with a leading "#".
+    rl_unbind_function_in_map(rl_insert_comment, keys);
   }
 }
 
@@ -78,17 +81,19 @@ LineEditor::LineEditor(std::string prompt, OnLine on_line)
   the_editor() = this;
   rl_catch_signals = 0;
   rl_catch_sigwinch = 0;
-  ::tcdrain(STDIN_FILENO);  // in the background it stops here: the terminal's mode is then that of the shell
+  // A background process stops here until it is in the foreground. Otherwise readline would save the shell's
+  // terminal mode as the one to restore.
+  ::tcdrain(STDIN_FILENO);
   rl_initialize();
-  // A file for readline may say otherwise: for other programs, in another locale.
+  // Override these settings of the user's inputrc, which may be meant for other programs or another locale.
   for (const auto& [name, value] :
        {std::pair("convert-meta", "off"), std::pair("input-meta", "on"), std::pair("output-meta", "on"),
         std::pair("horizontal-scroll-mode", "off"), std::pair("enable-bracketed-paste", "on")}) {
     rl_variable_bind(name, value);
   }
-  rl_bind_key('\t', rl_insert);  // names of files are no help here
+  rl_bind_key('\t', rl_insert);  // Tab inserts a tab. Completing file names is of no use in a chat.
   bind_enter();
-  rl_erase_empty_line = 1;  // readline leaves the screen alone after Enter
+  rl_erase_empty_line = 1;  // Keeps readline from printing a newline after Enter.
   rl_redisplay_function = [] { the_editor()->is_stale_ = true; };
   rl_callback_handler_install(prompt_.c_str(), line_handler);
   draw();
@@ -112,12 +117,13 @@ void LineEditor::line_handler(char* line) {
   LineEditor& editor = *the_editor();
   std::optional<std::string> text;
   if (line != nullptr) {
-    if (!editor.line_) {  // a key is bound to another way to end the line, which goes on below it
+    // The line was submitted by a key other than Enter, so readline has moved the cursor down one row.
+    if (!editor.line_) {
       ++editor.rows_above_;
       editor.take_line(line);
     }
     text = std::exchange(editor.line_, std::nullopt);
-    std::free(line);  // NOLINT(cppcoreguidelines-no-malloc): readline allocated it so
+    std::free(line);  // NOLINT(cppcoreguidelines-no-malloc): readline allocated the line with malloc.
   }
   editor.entered(std::move(text));
 }
@@ -133,7 +139,7 @@ void LineEditor::entered(std::optional<std::string> line) {
 
 void LineEditor::on_readable() {
   rl_callback_read_char();
-  if (is_stale_ && !has_input()) {  // what is pasted is drawn once
+  if (is_stale_ && !has_input()) {  // Draw pasted text once, after all of it has been read.
     draw();
   }
 }
@@ -177,11 +183,12 @@ std::size_t LineEditor::first_row(const TypedLine& up_to_cursor) {
   return up_to_cursor.rows < shown ? 0 : up_to_cursor.rows - shown + 1;
 }
 
-// Row by row: what is cleared from the top of a screen on at once, terminals keep among the rows before it.
+// Erases the input line row by row. If it were cleared with one sequence from the top of the screen, some
+// terminals would copy it into their scrollback.
 void LineEditor::erase() {
   std::string out;
   if (rows_below_ > 0) {
-    out += "\0337";  // keeps the cursor's place
+    out += "\0337";  // Save the cursor position.
     for (; rows_below_ > 0; --rows_below_) {
       out += "\x1b[1B\x1b[2K";
     }
@@ -194,7 +201,8 @@ void LineEditor::erase() {
   std::fputs(out.c_str(), stdout);
 }
 
-// The cursor is put in its place by writing what stands before it again: so it is where the terminal has it.
+// Draws the input line. The cursor is positioned by printing the text before it a second time, so its column
+// is right even if the terminal computes character widths differently.
 void LineEditor::draw() {
   erase();
   const ScreenSize screen = screen_size();

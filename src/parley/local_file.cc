@@ -19,7 +19,7 @@ std::unexpected<base::Error> local_trouble(std::string_view verb, const std::str
   return std::unexpected(usage_error(base::file_trouble(verb, path).error()));
 }
 
-// To its end, or a little beyond `max_bytes`.
+// Copies `from` to an unlinked temporary file. Stops early once the copy is larger than `max_bytes`.
 base::Result<LocalFile> spooled(const LocalFile& from, std::uint64_t max_bytes) {
   const char* const named = std::getenv("TMPDIR");
   const std::string folder = named != nullptr && *named != '\0' ? named : "/var/tmp";
@@ -35,7 +35,7 @@ base::Result<LocalFile> spooled(const LocalFile& from, std::uint64_t max_bytes) 
     if (got < 0) {
       return local_trouble("read", from.path);
     }
-    errno = ENOSPC;  // of a short write
+    errno = ENOSPC;  // A short write does not set errno, so report it as a full disk.
     if (::write(copy.descriptor.number(), buffer.data(), static_cast<std::size_t>(got)) != got) {
       return local_trouble("keep a copy in", folder);
     }
@@ -58,7 +58,8 @@ base::Result<LocalFile> LocalFile::open(const std::string& path, std::uint64_t m
     return std::unexpected(usage_error(path + " is a folder; pack it first, or name the files in it"));
   }
   file->size_bytes = static_cast<std::uint64_t>(about.st_size);
-  if (is_input || !S_ISREG(about.st_mode) || about.st_size == 0) {  // those of /proc say 0
+  // Files in /proc report a size of zero although they have content.
+  if (is_input || !S_ISREG(about.st_mode) || about.st_size == 0) {
     file = spooled(*file, max_bytes);
   }
   if (file && file->size_bytes > max_bytes) {

@@ -11,7 +11,7 @@
 namespace parley::cli {
 namespace {
 
-// errno of a socket that did not open.
+// Explains why the admin socket in `folder` could not be opened. `error` is the errno value.
 ExitCode tell_no_node(const Session& session, const std::string& folder, int error) {
   switch (error) {
     case ENOENT:

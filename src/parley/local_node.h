@@ -1,4 +1,4 @@
-// The node on this machine, for the commands of an operator. Owned by: nobody. The main thread.
+// Connects an operator's command to the admin socket of the node on this machine.
 #pragma once
 
 #include <expected>
@@ -10,8 +10,10 @@
 
 namespace parley::cli {
 
+// Returns the --data option, which names the node's data folder.
 [[nodiscard]] Option data_option(std::string& into);
-// `data`: empty is parleyd's default. An error has been told.
+// `data` is the node's data folder; empty means parleyd's default. On failure, prints the error and returns
+// the exit code.
 [[nodiscard]] std::expected<client::Admin, ExitCode> connect_to_local_node(const Session& session,
                                                                            const std::string& data);
 

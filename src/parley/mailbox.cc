@@ -32,7 +32,7 @@ void Mailbox::run_all() {
   {
     const std::scoped_lock lock(mutex_);
     std::uint64_t count = 0;
-    // Nothing to read means nothing was posted since.
+    // Reset the eventfd. The read fails harmlessly if no task was posted since the last call.
     [[maybe_unused]] const ssize_t got = ::read(file_, &count, sizeof(count));
     work.swap(work_);
   }

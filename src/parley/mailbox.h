@@ -1,5 +1,7 @@
-// Mailbox: work for the main thread, posted by others; it has a file that can be polled beside a terminal.
-// Owned by: an interactive command. post() from any thread, run_all() from the main thread.
+// Mailbox is a queue of tasks that other threads post to the main thread. Its file descriptor is readable
+// while tasks are queued, so the main thread can poll it together with the terminal.
+//
+// post() is thread-safe. Call run_all() only on the main thread.
 #pragma once
 
 #include <functional>
@@ -18,9 +20,9 @@ class Mailbox {
   Mailbox& operator=(const Mailbox&) = delete;
 
   [[nodiscard]] int file() const { return file_; }
-  // Dropped after close().
+  // Queues `work`. After close(), drops it instead.
   void post(Work work);
-  // Runs, in order, everything that was posted.
+  // Runs all queued tasks in the order in which they were posted.
   void run_all();
   void close();
 

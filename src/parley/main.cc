@@ -1,3 +1,4 @@
+// The entry point of `parley`, the command-line client.
 #include "base/system_names.h"
 #include "parley/app.h"
 #include "parley/utf8_locale.h"

@@ -1,4 +1,4 @@
-// send, inbox, history, read, delete, unread.
+// The commands that send, list, mark and count messages: send, inbox, history, read, delete and unread.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -31,7 +31,8 @@ struct SendOptions {
   std::string request_id;
 };
 
-// 0: it is a person's name. An error has been told.
+// Returns the room's id if `name` starts with '#', or zero if it is a valid account name. Otherwise, or if
+// the lookup fails, prints the error and returns the exit code.
 std::expected<std::uint64_t, ExitCode> room_named(Session& session, const std::string& name, bool stale) {
   if (name.starts_with('#')) {
     const auto room = Errand(session).room(name, stale);
@@ -43,6 +44,8 @@ std::expected<std::uint64_t, ExitCode> room_named(Session& session, const std::s
   return 0;
 }
 
+// If a room is called `name`, returns a hint that the user may have forgotten the '#'. Otherwise returns an
+// empty string.
 std::string hint_at_room(Session& session, const std::string& name) {
   v1::GetRoomRequest request;
   request.set_name(name);
@@ -76,6 +79,7 @@ ExitCode send_request(Session& session, const SendOptions& options, const v1::Se
   });
 }
 
+// Returns the usage error in the --file and --name options, or an empty string if there is none.
 std::string mistake_of_files(const SendOptions& options) {
   if (options.files.size() > base::kMaxFilesPerMessage) {
     return fmt::format("a message takes {} files", base::kMaxFilesPerMessage);
@@ -83,7 +87,7 @@ std::string mistake_of_files(const SendOptions& options) {
   if (options.file_name && options.files.size() != 1) {
     return "--name needs exactly one --file";
   }
-  // As the shell writes --file *.pdf.
+  // The shell expands `--file *.pdf` so that all names but the first become the message's text.
   const auto is_other_file = [&options](const std::string& word) {
     std::error_code ignored;
     return std::filesystem::is_regular_file(word, ignored) && std::ranges::count(options.files, word) == 0;
@@ -99,7 +103,8 @@ std::string mistake_of_files(const SendOptions& options) {
 
 ExitCode send_with_files(Session& session, const SendOptions& options, v1::SendMessageRequest& request) {
   Errand errand(session);
-  if (options.request_id.empty()) {  // a wrong name or room is told before the upload, not after it
+  // Check the recipient with a cheap read, so that a wrong name fails before the upload.
+  if (options.request_id.empty()) {
     v1::ListFilesRequest place;
     place.set_peer(request.recipient());
     place.set_conversation_id(request.room_id());
@@ -146,7 +151,7 @@ ExitCode send(Session& session, const SendOptions& options) {
 }
 
 struct ListOptions {
-  std::optional<std::string> peer;  // nothing: the inbox
+  std::optional<std::string> peer;  // Empty for the inbox.
   std::uint64_t limit = 0;
   bool unread = false;
   bool newest_first = false;
@@ -158,7 +163,8 @@ void print_message(const Session& session, const v1::Message& message) {
   print_line(session.json() ? to_json(message) : message_line(message));
 }
 
-// With a limit: the newest ones, and they stand oldest first like everything else unless asked otherwise.
+// Implements `inbox` and `history`. A limit selects the newest messages. They are fetched newest first, and
+// reversed for printing unless --newest-first was given.
 ExitCode list_messages(Session& session, const ListOptions& options) {
   if (!session.is_logged_in()) {
     return ExitCode::refused;
@@ -218,7 +224,7 @@ struct SetOptions {
   std::string request_id;
 };
 
-// With the ids, which the nodes leave out.
+// If none of the messages was found, replaces the node's error message with one that lists the ids.
 template <class Answer>
 void tell_which(client::WriteOutcome<Answer>& outcome, const SetOptions& options, const char* none) {
   auto* const refused = std::get_if<client::Refused>(&outcome);
@@ -227,7 +233,8 @@ void tell_which(client::WriteOutcome<Answer>& outcome, const SetOptions& options
   }
 }
 
-// Of several, what was passed over.
+// Prints the ids that the write affected. If it skipped some of the requested ids, lists those on standard
+// error.
 template <class Answer>
 void print_set(const Answer& answer, const SetOptions& options, const char* what, const char* none) {
   print_line(fmt::format("{}: {}", what, id_list(answer.message_ids())));
@@ -291,7 +298,7 @@ ExitCode unread(Session& session, bool stale) {
       progress.end();
       return session.fail(page.error());
     }
-    all.MergeFrom(*page);  // appends the counts; the rest is the newest page's
+    all.MergeFrom(*page);  // Appends the page's counts. Other fields that the page sets are overwritten.
     request.set_page_token(page->next_page_token());
     all.clear_next_page_token();
   } while (!request.page_token().empty());
@@ -365,7 +372,7 @@ void add_send_command(Command& program) {
   command.run = [sending](Session& session) { return send(session, *sending); };
 }
 
-// Of what takes a set of messages.
+// Adds a command whose arguments are message ids.
 template <class Run>
 void add_set_command(Command& program, const std::string& name, const std::string& about,
                      const std::string& ids, const Run& run) {

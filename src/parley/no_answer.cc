@@ -17,7 +17,8 @@ constexpr std::chrono::milliseconds kNamePatience{1'000};
 constexpr std::chrono::milliseconds kPagePatience{2'000};
 constexpr std::chrono::milliseconds kConnectPatience{500};
 
-// What gRPC does not tell. Empty: TLS is not the reason.
+// Tries a TLS handshake with the server, because gRPC does not report why a handshake failed. Returns a
+// description of the problem, or an empty string if TLS is not the cause.
 std::string trouble_with_tls(const base::Address& server, const std::optional<tls::Trust>& trust) {
   const auto context = trust ? tls::Context::believing(*trust) : tls::Context::looking();
   auto line = tls::Line::connect(server, std::chrono::steady_clock::now() + kPagePatience, kConnectPatience);
@@ -48,7 +49,8 @@ std::string explain_no_answer(const std::string& message, const std::vector<base
                               const std::optional<tls::Trust>& trust) {
   base::HostFinder hosts;
   for (const base::Address& server : servers) {
-    [[maybe_unused]] const auto begun = hosts.find(server.host);  // all at once
+    // Start all lookups now, so that they run in parallel.
+    [[maybe_unused]] const auto begun = hosts.find(server.host);
   }
   std::set<std::string> lost;
   std::vector<base::Address> known;

@@ -1,5 +1,5 @@
-// Why no node answers, as far as that can be found out afterwards: a name that nobody knows, the port of the
-// page. Owned by: nobody. The main thread; takes three seconds at most.
+// Finds out why a call could not connect to any server. It checks for a host name that does not resolve, a
+// mismatch in the TLS settings, and the web app's port given in place of the client port.
 #pragma once
 
 #include <optional>
@@ -11,7 +11,8 @@
 
 namespace parley::cli {
 
-// `message` with what was found, or as it is. With one server, what was found says it all.
+// Returns `message` followed by the causes found, or unchanged if none was found. If there is only one
+// server, the causes replace `message`. Blocks for at most about three seconds.
 [[nodiscard]] std::string explain_no_answer(const std::string& message,
                                             const std::vector<base::Address>& servers,
                                             const std::optional<tls::Trust>& trust);

@@ -1,4 +1,4 @@
-// open: the page of a living node, in the browser.
+// The `open` command: finds a running node and opens its web app in the browser.
 #include <fcntl.h>
 #include <fmt/format.h>
 #include <poll.h>
@@ -22,7 +22,7 @@ namespace {
 
 constexpr std::chrono::milliseconds kStatusPatience{3'000};
 constexpr std::chrono::milliseconds kProbePatience{3'000};
-// Where nodes of one machine serve their pages, unless told otherwise: parleyd, and local clusters.
+// The ports on which parleyd and local clusters serve the web app by default.
 constexpr std::uint16_t kFirstPort = 8080;
 constexpr std::uint16_t kLastPort = 8088;
 
@@ -40,7 +40,8 @@ void add(std::vector<base::WebAddress>& candidates, const base::WebAddress& addr
   }
 }
 
-// What the cluster says itself. Needs a session; empty: there is none, or nobody answers.
+// Returns the web app addresses from the cluster's status. Returns none if there is no session or the call
+// fails.
 std::vector<base::WebAddress> pages_of_cluster(Session& session) {
   std::vector<base::WebAddress> pages;
   if (session.profile().token.empty()) {
@@ -53,7 +54,7 @@ std::vector<base::WebAddress> pages_of_cluster(Session& session) {
   if (!status) {
     return pages;
   }
-  // Whoever answered lives; then those that are well.
+  // List the responding node first, because it is known to run. Healthy nodes follow, and then the rest.
   for (const int wanted : {0, 1, 2}) {
     for (const v1::Node& node : status->nodes()) {
       const int rank = node.id() == status->node_id() ? 0 : node.healthy() ? 1 : 2;
@@ -65,7 +66,8 @@ std::vector<base::WebAddress> pages_of_cluster(Session& session) {
   return pages;
 }
 
-// Without a session nobody says where the pages are: the usual ports of the machines that are known.
+// Guesses web app addresses: the default ports on the hosts of the known servers. This is the fallback when
+// the cluster's status cannot be read, for example without a session.
 std::vector<base::WebAddress> usual_pages(const Session& session) {
   std::vector<base::WebAddress> pages;
   const auto scheme = session.client_options().tls ? base::WebScheme::https : base::WebScheme::http;
@@ -87,7 +89,8 @@ bool has_display() {
   return is_set("DISPLAY") || is_set("WAYLAND_DISPLAY");
 }
 
-// False: there is no xdg-open, or nowhere to show a browser. What it says is not ours to print.
+// Runs xdg-open with its output discarded. Returns false if there is no display, or if xdg-open is missing or
+// fails.
 bool open_in_browser(std::string url) {
   if (!has_display()) {
     return false;
@@ -100,12 +103,13 @@ bool open_in_browser(std::string url) {
   std::vector<char*> argv = {word.data(), url.data(), nullptr};
   posix_spawnattr_t attributes;
   ::posix_spawnattr_init(&attributes);
-  ::posix_spawnattr_setflags(&attributes, POSIX_SPAWN_SETSID);  // Ctrl-C here is not for the browser
+  ::posix_spawnattr_setflags(&attributes, POSIX_SPAWN_SETSID);  // Ctrl-C must not reach the browser.
   pid_t id = -1;
   const int failed = ::posix_spawnp(&id, word.c_str(), &files, &attributes, argv.data(), environ);
   ::posix_spawnattr_destroy(&attributes);
   ::posix_spawn_file_actions_destroy(&files);
-  // On some desktops it is the browser from then on: what has not failed soon has worked.
+  // On some desktops xdg-open keeps running as the browser, so it counts as successful if it does not fail
+  // soon.
   int status = 0;
   for (int look = 0; failed == 0 && look < kLooks; ++look) {
     if (::waitpid(id, &status, WNOHANG) == id) {

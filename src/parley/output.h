@@ -1,5 +1,7 @@
-// What `parley` prints: results on stdout, trouble on stderr; for people, or as JSON.
-// Owned by: nobody. The main thread.
+// The output functions of `parley`. Results go to standard output and everything else to standard error,
+// either as readable text or as JSON.
+//
+// The print functions are used only on the main thread.
 #pragma once
 
 #include <google/protobuf/message.h>
@@ -13,37 +15,39 @@
 
 namespace parley::cli {
 
-// One line on stdout, written at once.
+// Prints one line to standard output and flushes it.
 void print_line(std::string_view line);
-// "parley: …" on stderr, one line, with nothing that a terminal obeys.
+// Prints "parley: " and `text` as one line to standard error, with control characters escaped.
 void print_trouble(std::string_view what);
-// A line on standard error, as it is. Where it cannot be written, the exit code still tells.
+// Prints one line to standard error without escaping. Write errors are ignored, because the exit code still
+// reports the result.
 void print_aside(std::string_view line);
-// An error on stderr: for people, or as JSON.
+// Prints an error to standard error, as text or as JSON.
 void print_error(const base::Error& error, bool as_json);
-// The same of what went wrong after a write: "it is done, but …". It has no outcome, which would tell of the
-// write.
+// Prints an error that occurred after a successful write, as "it is done, but …". The JSON form has no
+// outcome field, because a reader would take that for the outcome of the write.
 void print_done_but(const base::Error& error, bool as_json);
 
-// The API's message as one line of JSON, empty and false fields too.
+// Returns the message as one line of JSON, including fields that have their default value.
 [[nodiscard]] std::string to_json(const google::protobuf::Message& message);
-// {"code":…,"message":…,"details":[ErrorInfo]}, and where asking again is safe "requestId", by which to do
-// it.
+// Returns {"code":…,"message":…,"details":[ErrorInfo]}. If `request_id` is not empty, it is added as
+// "requestId", with which the write can be retried safely.
 [[nodiscard]] std::string to_json(const base::Error& error, std::string_view request_id = {});
 
-// `text` as a JSON string, in quotes.
+// Returns `text` as a quoted JSON string.
 [[nodiscard]] std::string json_string(std::string_view text);
-// {"retry":{"server":…,"error":{…}}}: it failed there, and is asked again.
+// Returns {"retry":{"server":…,"error":{…}}}, which reports that an attempt at `server` failed and will be
+// retried.
 [[nodiscard]] std::string retry_json(std::string_view server, const base::Error& error);
 
-// On stderr, how old a stale answer is: for people, or as {"asOf":…}.
+// Prints the age of a stale read's data to standard error, as text or as {"asOf":…}.
 void print_age(const v1::AsOf& as_of, bool as_json);
 
-// Of this machine's time zone: 2026-11-20 21:40:03, or 21:40.
+// These format a time in this machine's time zone, as "2026-11-20 21:40:03" and "21:40" respectively.
 [[nodiscard]] std::string local_time(const google::protobuf::Timestamp& time);
 [[nodiscard]] std::string local_clock(const google::protobuf::Timestamp& time);
 
-// "12, 15, 19"
+// Formats ids as "12, 15, 19".
 template <class Ids>
 [[nodiscard]] std::string id_list(const Ids& ids) {
   std::string text;
@@ -53,7 +57,7 @@ template <class Ids>
   return text;
 }
 
-// For people: what was wrong, and what to do about it where that is known.
+// Returns an escaped message for the user that describes the error and, if known, the remedy.
 [[nodiscard]] std::string describe(const base::Error& error);
 
 }  // namespace parley::cli

@@ -23,7 +23,7 @@ constexpr std::size_t kMaxAnswer_bytes = 16'384;
 
 enum class Seen : std::uint8_t { nothing_yet, none, alive, ready };
 
-// One GET /readyz under way.
+// One non-blocking GET /readyz request.
 class Probe {
  public:
   explicit Probe(const base::WebAddress& page)
@@ -58,8 +58,9 @@ class Probe {
             .events = static_cast<short>(request_.empty() ? POLLIN : POLLOUT),
             .revents = 0};
   }
-  // Where packets are dropped nobody will answer.
+  // Gives up if the connection is not established yet, as happens when a firewall drops the packets.
   void expect_connected() { seen_ = seen_ == Seen::nothing_yet && !is_connected_ ? Seen::none : seen_; }
+  // Takes the next step of the request. Call when poll() reports an event for the socket.
   void go_on() {
     is_connected_ = true;
     if (is_tls_) {
@@ -89,7 +90,7 @@ class Probe {
   }
 
  private:
-  // Whatever else may listen there does not say this.
+  // Recognizes a Parley node by the start of the response body, which other servers are unlikely to send.
   [[nodiscard]] Seen judged() const {
     const std::string_view answer = answer_;
     const bool is_http = answer.starts_with("HTTP/1.1 200 ") || answer.starts_with("HTTP/1.1 503 ");
@@ -102,12 +103,13 @@ class Probe {
   const bool is_tls_;
   int file_ = -1;
   bool is_connected_ = false;
-  std::string request_;  // what is still to be sent
+  std::string request_;  // The part of the request that is not sent yet.
   std::string answer_;
   Seen seen_ = Seen::nothing_yet;
 };
 
-// Known as soon as no candidate before the first ready one may still turn out to be ready.
+// True if waiting longer cannot change the result: either all probes have finished, or one is ready and all
+// probes before it have finished.
 bool is_decided(const std::vector<std::unique_ptr<Probe>>& probes) {
   for (const auto& probe : probes) {
     if (probe->seen() == Seen::ready) {

@@ -1,5 +1,5 @@
-// Which of some HTTP addresses serve Parley's page, asked all at once, without a login. Owned by: nobody. The
-// main thread.
+// Finds out which of several HTTP addresses serves Parley's web app, by requesting /readyz from all of them
+// in parallel. This needs no login.
 #pragma once
 
 #include <chrono>
@@ -11,9 +11,10 @@
 
 namespace parley::cli {
 
-// The first that is ready (it has a leader and is in touch with a majority), or else the first that is alive;
-// its index. Anything but a node of Parley is passed over; who speaks TLS counts as alive, for it is not
-// asked. Nothing: none answered within `limit`, or was connected to within `connect_limit`.
+// Returns the index of the first candidate that is a ready node, or else of the first that is a running node.
+// Other HTTP servers are ignored. An HTTPS candidate gets no request, and counts as running if it accepts the
+// connection. Returns nullopt if no node accepts a connection within `connect_timeout` and responds within
+// `timeout`.
 [[nodiscard]] std::optional<std::size_t> find_page(const std::vector<base::WebAddress>& candidates,
                                                    std::chrono::milliseconds limit,
                                                    std::chrono::milliseconds connect_limit);

@@ -21,10 +21,12 @@
 namespace parley::cli {
 namespace {
 
-// One byte at a time: what follows the line belongs to somebody else. Of a line that is too long, enough to
-// see that. Nothing: there is no line.
+// Reads a line from standard input one byte at a time, so that the input after it stays available to later
+// readers. Of an overlong line, reads only enough to show that it is too long. Returns nullopt if there is no
+// line.
 std::optional<std::string> read_line() {
-  constexpr std::size_t kMost = base::kByteOrderMark.size() + base::kMaxPasswordBytes + 1;  // and a CR
+  // The extra byte is for a CR.
+  constexpr std::size_t kMost = base::kByteOrderMark.size() + base::kMaxPasswordBytes + 1;
   std::string line;
   while (line.size() <= kMost) {
     char c = 0;
@@ -54,11 +56,13 @@ base::Result<Password> checked_password(std::string line) {
   return password;
 }
 
-// The terminal without echo, and with Backspace taking whole letters.
+// Turns off the terminal's echo for its lifetime, and makes Backspace erase whole UTF-8 characters.
 class Silence {
  public:
   explicit Silence(int terminal) : terminal_(terminal) {
-    ::tcflush(terminal_, TCIFLUSH);  // in the background it stops here: the mode is then that of the shell
+    // A background process stops here until it is in the foreground. Otherwise the next line would save the
+    // shell's terminal mode as the one to restore.
+    ::tcflush(terminal_, TCIFLUSH);
     ::tcgetattr(terminal_, &old_mode_);
     begin();
   }
@@ -67,7 +71,7 @@ class Silence {
   ~Silence() { end(); }
 
   void end() const { ::tcsetattr(terminal_, TCSAFLUSH, &old_mode_); }
-  // Again, after others had the terminal.
+  // Also called after Ctrl-Z, because the shell has changed the terminal's mode in the meantime.
   void begin() const {
     termios mode = old_mode_;
     mode.c_iflag |= static_cast<tcflag_t>(IUTF8);
@@ -91,7 +95,7 @@ void say(int terminal, std::string_view text) {
   }
 }
 
-// As Ctrl-Z does where nobody looks at it. Returns when the program goes on.
+// Stops the process, as the default action of Ctrl-Z does. Returns when the process is continued.
 void suspend() {
   sigset_t stop;
   ::sigemptyset(&stop);
@@ -101,16 +105,17 @@ void suspend() {
   ::pthread_sigmask(SIG_BLOCK, &stop, nullptr);
 }
 
-// What was typed since the last look is put behind `line`. False: there will be no more.
+// Appends the available input to `line`. Returns false at the end of input or on an error.
 bool read_typed(int terminal, std::string& line) {
-  std::array<char, 4096> buffer{};  // no terminal hands out a longer line
+  std::array<char, 4096> buffer{};  // A terminal in canonical mode never delivers a longer line.
   const ssize_t got = ::read(terminal, buffer.data(), buffer.size());
   line.append(buffer.data(), static_cast<std::size_t>(std::max<ssize_t>(got, 0)));
   return got > 0;
 }
 
-// A signal that would end the program only ends the reading, so that echo always comes back. A shell that had
-// the terminal since Ctrl-Z leaves it with echo. Nothing: no line was given.
+// Shows the prompt and reads one line without echo. Returns nullopt if the input ends or a terminating signal
+// arrives first. Such a signal only aborts the prompt, so that echo is always restored. After Ctrl-Z the
+// shell turns echo on, so the prompt turns it off again and starts over.
 std::optional<std::string> ask(int terminal, const std::string& prompt) {
   const Signals signals({SIGINT, SIGTERM, SIGHUP, SIGQUIT, SIGTSTP, SIGCONT});
   const Silence silence(terminal);
@@ -132,7 +137,7 @@ std::optional<std::string> ask(int terminal, const std::string& prompt) {
       line.clear();
       say(terminal, "\r" + prompt);
     } else if (files[1].revents != 0) {
-      const bool is_more = read_typed(terminal, line);  // without Enter after Ctrl-D
+      const bool is_more = read_typed(terminal, line);  // After Ctrl-D, input arrives without a newline.
       if (line.ends_with('\n')) {
         line.pop_back();
         return line;

@@ -1,4 +1,6 @@
-// Passwords: asked for without echo, or read from standard input. Owned by: nobody. The main thread.
+// Reads passwords, either from the terminal without echo or from standard input.
+//
+// Used only on the main thread.
 #pragma once
 
 #include <optional>
@@ -12,16 +14,16 @@ enum class PasswordFrom : bool { terminal, standard_input };
 
 struct Password {
   std::string text;
-  // The line as it came, where that is more: with a byte-order mark, or the CR of a line end of Windows. Both
-  // were once taken for a part of the password, and such accounts exist.
+  // The input line before a byte-order mark or a trailing CR was stripped. Empty if it had neither. Earlier
+  // releases treated both as part of the password, so some accounts have such passwords.
   std::optional<std::string> line;
 };
 
-// `prompt` stands on the terminal. From stdin: the next line of it. The error says why there is none, or that
-// it is none that anybody can have.
+// Shows `prompt` on the terminal and reads a password, or reads the next line of standard input without a
+// prompt. Fails if there is no input or if check_password() rejects it.
 [[nodiscard]] base::Result<Password> read_password(PasswordFrom from, const std::string& prompt);
 
-// A password that is made up: on a terminal it is asked for twice.
+// Reads a new password and checks it with check_new_password(). On a terminal, the user must type it twice.
 [[nodiscard]] base::Result<std::string> read_new_password(PasswordFrom from, const std::string& prompt);
 
 }  // namespace parley::cli

@@ -1,4 +1,5 @@
-// people, me.
+// The commands for users' public profiles: `people` finds users, and `me` shows or edits the caller's
+// profile.
 #include <fmt/format.h>
 
 #include <memory>

@@ -28,7 +28,7 @@ std::unexpected<std::string> damaged(const std::filesystem::path& path, const st
   return std::unexpected(path.string() + ": " + why + "; mend it, or remove it and log in again");
 }
 
-// False: errno says why.
+// Writes `bytes` at offset zero. On failure, returns false with errno set.
 bool write_from_begin(int file, std::string_view bytes) {
   for (off_t at = 0; !bytes.empty();) {
     const ssize_t written = ::pwrite(file, bytes.data(), bytes.size(), at);
@@ -67,7 +67,8 @@ bool is_list_of_texts(const toml::node& node) {
   return list != nullptr && std::ranges::all_of(*list, [](const toml::node& it) { return it.is_string(); });
 }
 
-// What is there and is not of its kind, with its line. Empty: nothing.
+// Describes the first key whose value has the wrong type, with its line number. Returns an empty string if
+// there is no such key.
 std::string trouble_in(const toml::table& table) {
   const auto wrong = [&table](const char* name, bool (*is_well)(const toml::node&), const char* kind) {
     const toml::node* const node = table.get(name);
@@ -186,7 +187,7 @@ std::expected<ProfileRoom, std::string> ProfileStore::make_room(const Profile& l
   }
   ProfileRoom room(file_, fresh, file);
   const std::string filling(text_of(largest).size(), '\n');
-  // Synced, since some file systems look for the room only then.
+  // Sync the file, because some file systems allocate the space only then.
   if (::fchmod(file, S_IRUSR | S_IWUSR) != 0 || !write_from_begin(file, filling) || ::fsync(file) != 0) {
     return failed("write", file_);
   }

@@ -1,6 +1,8 @@
-// Profile: what `parley` keeps between two commands: servers, account and token. One file a profile,
-// $XDG_CONFIG_HOME/parley/NAME.toml, mode 0600 in a folder of mode 0700.
-// Owned by: the command that runs.
+// A profile holds what `parley` stores between commands: the servers, the account, its token and the TLS
+// settings. Each profile is the file $XDG_CONFIG_HOME/parley/NAME.toml, with mode 0600 in a folder with mode
+// 0700.
+//
+// Used only on the main thread.
 #pragma once
 
 #include <cstdint>
@@ -14,23 +16,24 @@
 namespace parley::cli {
 
 struct Profile {
-  std::vector<std::string> servers;  // HOST:PORT
-  std::string account;               // its name; empty: not logged in
+  std::vector<std::string> servers;  // Each has the form HOST:PORT.
+  std::string account;               // The account's name. Empty if not logged in.
   std::uint64_t account_id = 0;
   std::string token;
   bool tls = false;
-  std::string authority;  // PEM; empty: the system's
+  std::string authority;  // The trusted CA certificates in PEM. If empty, the system's CAs are trusted.
   bool operator==(const Profile&) const = default;
 };
 
-// $XDG_CONFIG_HOME/parley, or ~/.config/parley. The error says which variables are missing.
+// Returns $XDG_CONFIG_HOME/parley or ~/.config/parley. Fails if neither XDG_CONFIG_HOME nor HOME is usable.
 [[nodiscard]] std::expected<std::filesystem::path, std::string> profile_folder();
 
-// 1 to 32 of a-z A-Z 0-9 _ - and, not in front, a dot.
+// A valid name has 1 to 32 characters from a-z A-Z 0-9 _ - and the dot, and does not start with a dot.
 [[nodiscard]] bool is_profile_name(std::string_view name);
 
-// Room on the disk for a profile that will be known only when a write has been done: a file beside the
-// profile's own, which takes its place, or goes with this object. Owned by: the command that runs.
+// A temporary file next to the profile that reserves disk space for its next version. A command creates the
+// file before a write such as a login, so that a full disk is detected before the write takes effect. The
+// destructor deletes the file unless commit() succeeded.
 class ProfileRoom {
  public:
   ProfileRoom(const ProfileRoom&) = delete;
@@ -39,7 +42,7 @@ class ProfileRoom {
   ProfileRoom& operator=(ProfileRoom&&) = delete;
   ~ProfileRoom();
 
-  // Once. Whole or not at all: it is synced, and takes the place of the old profile.
+  // Writes `profile`, syncs it and atomically replaces the old profile. Call at most once.
   [[nodiscard]] std::expected<void, std::string> keep(const Profile& profile);
 
  private:
@@ -49,7 +52,7 @@ class ProfileRoom {
 
   std::filesystem::path place_;
   std::filesystem::path fresh_;
-  int file_;  // open for writing; -1: moved from
+  int file_;  // Open for writing. It is -1 after a move.
   bool is_kept_ = false;
 };
 
@@ -58,11 +61,11 @@ class ProfileStore {
   ProfileStore(std::filesystem::path folder, const std::string& name);
 
   [[nodiscard]] const std::filesystem::path& file() const { return file_; }
-  // An empty profile where there is no file. The error says what is wrong with the one that is there.
+  // Returns an empty profile if the file does not exist. Fails if the file is unreadable or invalid.
   [[nodiscard]] std::expected<Profile, std::string> load() const;
-  // Makes the folder, and proves that a file can be written in it.
+  // Creates the profile folder if necessary, and checks that it is writable.
   [[nodiscard]] std::expected<void, std::string> prepare() const;
-  // Takes as much room as `largest` needs, synced: a full disk is found out now.
+  // Creates and syncs a temporary file that is big enough to hold `largest`. Fails if the disk is full.
   [[nodiscard]] std::expected<ProfileRoom, std::string> make_room(const Profile& largest) const;
 
  private:

@@ -1,6 +1,8 @@
-// Progress: one line on a terminal while something takes long, nothing anywhere else; and what takes long can
-// be interrupted. Owned by: the command that runs; its thread draws, any thread may clear and redraw around
-// its own output.
+// Progress shows a status line during a long operation, and lets signals interrupt the operation through an
+// InterruptHandler. The line is drawn only if standard error is a terminal.
+//
+// An internal thread redraws the line once a second. set_text(), print_notice() and print_above() are
+// thread-safe.
 #pragma once
 
 #include <condition_variable>
@@ -18,26 +20,29 @@ namespace parley::cli {
 
 class Progress {
  public:
-  // Shows "`what` … 3 s" on stderr after a second, if stderr is a terminal.
+  // The line first appears after one second, in the form "`text` ... 3 s".
   explicit Progress(std::string what, SignalRules rules = {});
-  ~Progress();  // as end()
+  ~Progress();  // Calls end().
   Progress(const Progress&) = delete;
   Progress& operator=(const Progress&) = delete;
 
   void set(std::string what);
-  // Prints a line of trouble to stderr, above the progress line.
+  // Prints a line to standard error, above the status line.
   void say(const std::string& line);
-  // `print` prints above the progress line too, and is no part of what is told when it is interrupted.
+  // Clears the status line and calls `print`. Because printing can block, a signal that arrives before or
+  // during the call terminates the process at once.
   void above(const std::function<void()>& print);
   [[nodiscard]] const Interruption& interruption() const { return *interruption_; }
-  // Takes the line away for good, and signals are as before: what comes next is the result.
+  // Removes the status line permanently and restores the previous signal handling. Call before printing the
+  // result.
   void end();
 
  private:
   void draw(long seconds);
   void clear();
 
-  std::optional<Interruption> interruption_;  // before any thread; until end()
+  // Declared first, so that signals are blocked before any thread starts. Reset by end().
+  std::optional<Interruption> interruption_;
   const bool on_terminal_;
   std::mutex mutex_;
   std::string what_;
@@ -46,7 +51,8 @@ class Progress {
   std::jthread thread_;
 };
 
-// "sending ... 3 s" in one row of a terminal: a second one would stay there for ever.
+// Formats a status line such as "sending ... 3 s", shortened to fit into one row. A line that wrapped could
+// not be erased completely.
 [[nodiscard]] std::string progress_row(std::string_view what, long seconds, std::size_t columns);
 
 }  // namespace parley::cli

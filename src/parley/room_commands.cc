@@ -1,4 +1,4 @@
-// rooms, join, leave, and all of room.
+// The room commands: rooms, join, leave and all subcommands of `room`.
 #include <fmt/format.h>
 
 #include <memory>
@@ -17,7 +17,7 @@ namespace {
 
 struct RoomWords {
   std::optional<std::string> room;
-  std::optional<std::string> text;  // a topic, or a new name
+  std::optional<std::string> text;  // A topic or a new name.
   std::vector<std::string> names;
   std::string picture;
   bool by_invitation = false;
@@ -71,6 +71,8 @@ ExitCode list_members(Errand& errand, const RoomWords& typed) {
   });
 }
 
+// Looks up the room by its name, sends `request` for that room, and prints `done` and the room's name. The
+// last member of a private room may leave it only with --force.
 template <class Response>
 ExitCode in_room(Errand& errand, const RoomWords& typed, auto request, const std::string& done) {
   const auto room = errand.room(*typed.room);
@@ -90,7 +92,8 @@ ExitCode in_room(Errand& errand, const RoomWords& typed, auto request, const std
 
 using RoomErrand = std::function<ExitCode(Errand&, const RoomWords&)>;
 
-// `fill(request, typed)` returns what was done.
+// Returns a command that sends an UpdateRoom request. `fill` sets the request's fields and returns the text
+// to print on success.
 RoomErrand updating(std::string (*fill)(v1::UpdateRoomRequest&, const RoomWords&)) {
   return [fill](Errand& errand, const RoomWords& typed) {
     v1::UpdateRoomRequest request;

@@ -17,14 +17,17 @@ namespace parley::cli {
 namespace {
 
 constexpr const char* kDefaultServer = "127.0.0.1:7700";
-// Where nobody listens at all, people want to know it soon; a node that is just being started gets this long.
+// A call gives up after all servers have refused connections for this long. The user gets a quick error, but
+// a node that is just starting has time to open its port.
 constexpr std::chrono::milliseconds kNobodyAfter{1'000};
 
 base::Error wrong_profile(std::string what) {
   return base::refused(base::Code::failed_precondition, "PROFILE", std::move(what));
 }
 
-// A session that was opened over TLS goes in clear only where somebody says so.
+// Returns the CAs to trust, or nullopt for a connection without TLS. A profile that was saved with TLS keeps
+// using it unless the user passes --tls=false. Passing both --tls and --servers selects the system's CAs
+// instead of the profile's.
 base::Result<std::optional<tls::Trust>> trust_of(const Settings& settings, const Profile& profile) {
   if (!settings.authority_file.empty()) {
     if (settings.tls == false) {
@@ -170,7 +173,7 @@ base::Result<ProfileRoom> Session::make_room() const {
                   .token = std::string(kMaxTokenBytes, 'x'),
                   .tls = tls_ || profile_.tls,
                   .authority = profile_.authority + (tls_ ? tls_->authorities_pem : "")};
-  // What is forgotten keeps those of the profile.
+  // clear_login() keeps the profile's old servers, so reserve space for those too.
   largest.servers.insert(largest.servers.end(), profile_.servers.begin(), profile_.servers.end());
   auto room = store_.make_room(largest);
   if (!room) {

@@ -1,5 +1,7 @@
-// Session: one run of `parley`: its global options, its profile, its client.
-// Owned by: main. The main thread.
+// CliContext holds what every command needs during one run of `parley`: the global options, the profile and
+// the client. It also prints errors and outcomes, and turns them into exit codes.
+//
+// Used only on the main thread.
 #pragma once
 
 #include <chrono>
@@ -22,68 +24,74 @@
 
 namespace parley::cli {
 
-// The options that stand before or after any command.
+// The global options, which every command accepts.
 struct Settings {
-  std::vector<std::string> servers;  // checked
+  std::vector<std::string> servers;  // Already validated as HOST:PORT.
   std::string profile = "default";
   double timeout_s = 10;
   bool json = false;
   bool password_stdin = false;
-  std::optional<bool> tls;  // nothing: as the profile says
+  std::optional<bool> tls;  // If empty, the profile's setting applies.
   std::string authority_file;
 };
 
+// Whether a command needs the profile.
 enum class ProfileUse : std::uint8_t {
   required,
-  optional,  // a profile that cannot be read counts as empty
+  optional,  // A profile that cannot be read is treated as empty.
   none,
 };
 
 class Session {
  public:
-  // The error says which file or which variable of the environment is wrong.
+  // Loads the profile and the TLS settings. An error names the file or environment variable that is wrong.
   [[nodiscard]] static base::Result<Session> open(Settings settings, ProfileUse use);
 
   [[nodiscard]] bool json() const { return settings_.json; }
   [[nodiscard]] std::chrono::milliseconds timeout() const;
   [[nodiscard]] PasswordFrom password_from() const;
   [[nodiscard]] const Profile& profile() const { return profile_; }
-  // Of the command line, else of the profile, else the default one.
+  // Returns the servers from the command line, or else from the profile, or else the default server.
   [[nodiscard]] std::vector<std::string> servers() const;
-  // Made at the first call, of servers().
+  // Returns the client, which is created on first use from client_options().
   [[nodiscard]] client::Client& client();
-  // What it is made with.
   [[nodiscard]] client::ClientOptions client_options() const;
 
-  // How this program was called, for a command that people are told to type: with its profile and servers.
+  // Returns "parley" with the profile, server and TLS options of this run, for messages that suggest a
+  // command.
   [[nodiscard]] std::string program() const;
 
-  // False, and trouble was told: nobody is logged in with this profile.
+  // Returns true if the profile has a usable token. Otherwise prints an error and returns false.
   [[nodiscard]] bool is_logged_in() const;
-  // Whether the profile can be written, as far as is known before a person is asked for anything.
+  // Checks that the profile folder is writable. Call this before prompting the user for a password.
   [[nodiscard]] base::Result<void> can_remember() const;
-  // Room for the profile as it will be, taken before a node is asked, so that a full disk changes nothing.
+  // Reserves disk space for the updated profile. Call this before the write, so that a full disk makes the
+  // command fail without any effect.
   [[nodiscard]] base::Result<ProfileRoom> make_room() const;
-  // Keeps the session that a write has opened, or takes out the one that is over.
+  // Saves a new session in the profile, together with the current servers and TLS settings.
   [[nodiscard]] base::Result<void> remember(ProfileRoom& room, const v1::Account& account,
                                             const std::string& token);
+  // Removes the session from the profile.
   [[nodiscard]] base::Result<void> forget(ProfileRoom& room);
-  // Tells that neither could be done, after finish(): a write that was done stays done.
+  // Prints an error from save_login() or clear_login(). Call this after finish_write(), so that the message
+  // can say whether the write itself succeeded.
   void tell_not_kept(const base::Error& error) const;
 
-  // Options of a call that shows `progress`, tells of retries, and ends at an interruption.
+  // Returns options for a call that reports its retries to `progress` and is cancelled by an interrupt.
+  // `progress` must outlive the call.
   [[nodiscard]] client::CallOptions call(Progress& progress);
-  // A write was done.
+  // True once finish_write() has seen a successful write.
   [[nodiscard]] bool has_written() const { return has_written_; }
-  // The signal that interrupted the last call; 0: none.
+  // Returns the signal that interrupted the last call, or zero.
   [[nodiscard]] int interrupted_by() const { return interrupted_by_ ? interrupted_by_->load() : 0; }
 
-  // Tells the trouble, for people or as JSON, and which exit code it means.
+  // These print an error or an unknown outcome, as text or as JSON, and return the matching exit code.
   ExitCode fail(const base::Error& failure) const;
   ExitCode fail_usage(const std::string& what) const;
   ExitCode unknown(const client::Unknown& unknown) const;
 
-  // The end of a write: `on_done(answer)` prints what people want to know; with --json the answer is printed.
+  // Reports the outcome of a write and returns the exit code. On success, `on_done(response)` prints the
+  // result. With --json, the response is printed instead.
   template <class Answer, class OnDone>
   ExitCode finish(const client::WriteOutcome<Answer>& outcome, const OnDone& on_done) {
     if (const auto* const refused = std::get_if<client::Refused>(&outcome)) {
@@ -105,7 +113,7 @@ class Session {
  private:
   Session(Settings settings, ProfileStore store, Profile profile)
       : settings_(std::move(settings)), store_(std::move(store)), profile_(std::move(profile)) {}
-  // With the reason in words, where that is an interruption.
+  // Replaces the error's message with "interrupted" if a signal cancelled the call.
   [[nodiscard]] base::Error to_tell(base::Error error) const;
 
   Settings settings_;

@@ -12,8 +12,8 @@ sigset_t not_ignored(std::initializer_list<int> wanted) {
   sigset_t set;
   ::sigemptyset(&set);
   for (const int signal : wanted) {
-    // What nohup or a shell has made this program ignore stays ignored: blocked, it would be kept for the
-    // file.
+    // A signal that nohup or a shell has set to be ignored must stay ignored. Blocking such a signal would
+    // make the kernel queue it for the signalfd.
     struct sigaction now{};
     ::sigaction(signal, nullptr, &now);
     if (now.sa_handler != SIG_IGN) {

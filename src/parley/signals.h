@@ -1,6 +1,7 @@
-// Signals as a file that can be polled beside others; SIGINT, SIGTERM, SIGHUP and SIGWINCH unless others are
-// named. Owned by: an interactive command, or an Interruption, which makes it before any thread is started.
-// They nest.
+// SignalFd blocks a set of signals for its lifetime and delivers them through a file descriptor that can be
+// polled. Instances may be nested: the destructor restores the previous signal mask.
+//
+// Create a SignalFd before starting other threads, so that they inherit the mask.
 #pragma once
 
 #include <csignal>
@@ -17,11 +18,11 @@ class Signals {
   Signals& operator=(const Signals&) = delete;
 
   [[nodiscard]] int file() const { return file_; }
-  // The next signal that came, without waiting.
+  // Returns the next pending signal, or nullopt if there is none. Does not block.
   [[nodiscard]] std::optional<int> take() const;
 
  private:
-  sigset_t before_{};  // what was blocked
+  sigset_t before_{};  // The signal mask that the destructor restores.
   int file_ = -1;
 };
 

@@ -15,7 +15,7 @@ namespace {
 
 struct Decoded {
   std::uint32_t code_point = 0;
-  std::size_t length_bytes = 0;  // 0: the first byte begins no valid UTF-8
+  std::size_t length_bytes = 0;  // Zero if the text does not start with a valid UTF-8 sequence.
 };
 
 Decoded decode(std::string_view text) {
@@ -44,29 +44,30 @@ struct Range {
   std::uint32_t first;
   std::uint32_t last;
 };
-// What a terminal obeys, reorders by, or hides.
+// Code points that control a terminal, change the direction of text or are invisible.
 constexpr Range kUnsafe[] = {
     {0x00, 0x1f},     {0x7f, 0x9f},     {0xad, 0xad},       {0x061c, 0x061c},
     {0x180e, 0x180e}, {0x200b, 0x200f}, {0x2028, 0x202e},   {0x2060, 0x206f},
     {0xfeff, 0xfeff}, {0xfff9, 0xfffb}, {0x1d173, 0x1d17a}, {0xe0000, 0xe0fff},
 };
 
-// Of these, what stands in ordinary messages and harms nobody there: soft hyphens, blanks and joiners without
-// width, the marks that keyboards for Hebrew and Arabic add, and the letters inside of some flags.
+// The part of kUnsafe that is common and harmless in message bodies: the soft hyphen, zero-width spaces and
+// joiners, the direction marks that Hebrew and Arabic keyboards insert, and the tag letters in some flag
+// emoji.
 constexpr Range kOrdinary[] = {{0xad, 0xad}, {0x200b, 0x200f}, {0x2060, 0x2060}, {0xe0020, 0xe007f}};
 
-// As the page has it.
+// The same set of white space as in the web app.
 constexpr Range kWhiteSpace[] = {
     {0x09, 0x0d},     {0x20, 0x20},     {0x85, 0x85},     {0xa0, 0xa0},
     {0x1680, 0x1680}, {0x2000, 0x200a}, {0x2028, 0x2029}, {0x202f, 0x202f},
     {0x205f, 0x205f}, {0x3000, 0x3000}, {0xfeff, 0xfeff},
 };
-// What shows nothing, beside white space and what is unsafe: joiners, fillers, selectors.
+// Further code points that display nothing: joiners, fillers and variation selectors.
 constexpr Range kInvisible[] = {
     {0x034f, 0x034f}, {0x115f, 0x1160}, {0x17b4, 0x17b5}, {0x180b, 0x180f},
     {0x2800, 0x2800}, {0x3164, 0x3164}, {0xfe00, 0xfe0f}, {0xffa0, 0xffa0},
 };
-// Of Unix, Windows, PowerPoint, printers, IBM, and Unicode's own two.
+// LF, vertical tab, form feed, CR, NEL, and Unicode's line and paragraph separators.
 constexpr Range kLineBreaks[] = {{0x0a, 0x0d}, {0x85, 0x85}, {0x2028, 0x2029}};
 
 bool is_in(std::span<const Range> ranges, std::uint32_t code_point) {
@@ -76,7 +77,7 @@ bool is_in(std::span<const Range> ranges, std::uint32_t code_point) {
 }
 
 bool is_unsafe(std::uint32_t code_point) {
-  // The zero-width joiner builds one picture out of several, the non-joiner parts Persian words: no harm.
+  // The zero-width non-joiner (used in Persian) and the zero-width joiner (used in emoji) are harmless.
   return code_point != 0x200c && code_point != 0x200d && is_in(kUnsafe, code_point);
 }
 
@@ -98,7 +99,8 @@ std::string escaped(std::uint32_t code_point) {
   }
 }
 
-// Calls `on_unsafe(code_point)` or, for a byte that is no UTF-8, `on_byte(byte)` for its replacement.
+// Copies `text`, replacing each unsafe code point with the result of `on_unsafe` and each invalid byte with
+// the result of `on_invalid_byte`.
 template <class OnUnsafe, class OnByte>
 std::string replace(std::string_view text, const OnUnsafe& on_unsafe, const OnByte& on_byte) {
   std::string out;
@@ -120,7 +122,7 @@ std::string replace(std::string_view text, const OnUnsafe& on_unsafe, const OnBy
   return out;
 }
 
-// Of those that are escaped elsewhere: two to four bytes.
+// Encodes a code point as UTF-8. The code point must not be ASCII.
 std::string encoded(std::uint32_t code_point) {
   const auto tail = [code_point](unsigned shift) {
     return static_cast<char>(0x80U | ((code_point >> shift) & 0x3fU));

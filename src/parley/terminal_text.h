@@ -1,5 +1,5 @@
-// People's text, made safe for a terminal: control sequences and what reorders or hides text are shown, not
-// obeyed. Owned by: nobody. Any thread.
+// Makes text from other users safe to print on a terminal. Control sequences and characters that reorder or
+// hide text are replaced by visible escapes. Also has small UTF-8 helpers.
 #pragma once
 
 #include <cstddef>
@@ -8,22 +8,27 @@
 
 namespace parley::cli {
 
-// One line: C0 and C1 controls, ESC, DEL, bidirectional overrides, line separators, invisible and tag
-// characters become \n, \x1b, \u{202e}; bytes that are no UTF-8 become \xNN.
+// Escapes text so that it stays on one line. C0 and C1 controls, DEL, bidirectional overrides, line
+// separators, and invisible and tag characters become escapes such as \n, \x1b and \u{202e}. Bytes that are
+// not valid UTF-8 become \xNN.
 [[nodiscard]] std::string terminal_line(std::string_view text);
 
-// As above, but a line break, of whatever kind, goes on after `indent`: no text can pass for a line of ours.
+// Like escape_line(), but for message bodies. Every kind of line break starts a new line with `indent`, so
+// that a message cannot imitate the program's own output. Tabs become spaces, and invisible characters that
+// are common in ordinary text are kept.
 [[nodiscard]] std::string terminal_block(std::string_view text, std::string_view indent);
 
-// The same characters inside JSON strings become \uNNNN: it means the same, and can be shown.
+// Replaces the characters that escape_line() would escape with \uNNNN. The JSON keeps its meaning and becomes
+// safe to print.
 [[nodiscard]] std::string terminal_json(std::string_view json);
 
 [[nodiscard]] bool is_utf8(std::string_view text);
-// Nothing to read: white space, and what is invisible.
+// True if the text contains only white space and invisible characters.
 [[nodiscard]] bool is_blank(std::string_view text);
-// So many characters at most.
+// Returns the first `characters` code points of the text, or all of it if it is shorter.
 [[nodiscard]] std::string_view beginning(std::string_view text, std::size_t characters);
-// Bytes that are no UTF-8 become \xNN; everything else stays. For JSON, which has no other bytes.
+// Replaces bytes that are not valid UTF-8 with \xNN and keeps everything else. JSON strings must be valid
+// UTF-8.
 [[nodiscard]] std::string valid_utf8(std::string_view text);
 
 }  // namespace parley::cli

@@ -1,4 +1,5 @@
-// cluster init-tls, code, join-tls.
+// The subcommands of `cluster` that set up the cluster's CA. `init-tls` creates the CA, `code` prints a join
+// token, and `join-tls` uses the token to fetch the CA on a new machine.
 #include <fmt/format.h>
 
 #include <ctime>
@@ -90,7 +91,7 @@ ExitCode join_tls(const Session& session, const TlsWords& words) {
   if (!stored) {
     return fail_tls(session, stored.error(), failure);
   }
-  // The record makes a node without data join this cluster even if --join is forgotten.
+  // The membership record makes a node without data join this cluster even if --join is forgotten.
   const auto recorded = base::write_membership_record(base::membership_record_in(words.folder),
                                                       {{.id = {}, .peer_address = words.peer}});
   if (!recorded) {

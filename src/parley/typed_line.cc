@@ -20,7 +20,7 @@ class Writer {
     while (!text.empty()) {
       wchar_t letter = 0;
       std::size_t length_bytes = std::mbrtowc(&letter, text.data(), text.size(), &state);
-      if (length_bytes == 0 || length_bytes > text.size()) {  // NUL, or no UTF-8
+      if (length_bytes == 0 || length_bytes > text.size()) {  // A NUL byte or invalid UTF-8.
         state = {};
         length_bytes = 1;
         letter = static_cast<unsigned char>(text.front()) < ' ' ? L'\0' : L'\x7f';
@@ -65,7 +65,8 @@ class Writer {
     }
   }
 
-  // The terminal begins a row by itself where there is no room.
+  // Appends a character. If it does not fit, a new row starts without a line break, because the terminal
+  // wraps by itself.
   void put(std::string_view bytes, std::size_t width) {
     if (column_ + width > columns_) {
       begin_row();
@@ -82,7 +83,7 @@ class Writer {
 
   const std::size_t columns_;
   std::size_t column_ = 0;
-  bool is_joined_ = false;  // to the letter before
+  bool is_joined_ = false;  // The previous character was a zero-width joiner.
   TypedLine line_;
 };
 

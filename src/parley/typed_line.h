@@ -1,5 +1,5 @@
-// How a line stands on a terminal while it is typed. readline counts the columns of every character by
-// itself; terminals show one picture for several that are joined. Owned by: nobody. Any thread.
+// Computes how the input line wraps over the rows of a terminal. readline cannot be used for this: it adds up
+// the widths of single characters, but terminals display a joined emoji sequence as one glyph.
 #pragma once
 
 #include <cstddef>
@@ -10,19 +10,20 @@
 namespace parley::cli {
 
 struct TypedLine {
-  std::string shown;
-  std::size_t rows = 0;                   // below the first one
-  bool is_full = false;                   // up to the last column: the next character begins a row
-  std::vector<std::size_t> begins = {0};  // of each row, in `shown`
+  std::string shown;     // The bytes to print.
+  std::size_t rows = 0;  // The index of the last row, which is zero if the line does not wrap.
+  bool is_full = false;  // The last row is full, so the next character would start a new row.
+  std::vector<std::size_t> begins = {0};  // The offset in `text` at which each row starts.
 
-  // Which one has this place of `shown`.
+  // Returns the index of the row that contains the byte at `offset` in `text`.
   [[nodiscard]] std::size_t row_at(std::size_t place) const;
-  // What these rows show, without what ends the last.
+  // Returns the text of the rows `first` to `last` inclusive, without the line break that ends row `last`.
   [[nodiscard]] std::string_view rows_from(std::size_t first, std::size_t last) const;
 };
 
-// `prompt` and `text` from the first column on. Control characters are shown as ^G, tabs as blanks. What
-// stands between \1 and \2 in the prompt is for the terminal, and takes no place. Needs a locale with UTF-8.
+// Lays out `prompt` followed by `input`, starting in the first column. Control characters are shown in caret
+// notation (^G), and tabs as spaces. As in readline, the parts of the prompt between \1 and \2 are terminal
+// sequences of zero width. Requires a UTF-8 locale.
 [[nodiscard]] TypedLine lay_out_line(std::string_view prompt, std::string_view text, std::size_t columns);
 
 }  // namespace parley::cli

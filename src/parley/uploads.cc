@@ -11,7 +11,9 @@
 namespace parley::cli {
 namespace {
 
-// From the write's to that of its file at `place`, and back. Far from any id that a script may count up to.
+// Converts the write's request id into the request id of its file number `file_index`. The function is its
+// own inverse. It changes the last seven bytes, so the result does not collide with ids that a script makes
+// by counting up.
 std::string sibling_id(const std::string& request_id, std::size_t place) {
   base::RequestId id = *base::parse_request_id(request_id);
   for (std::size_t at = 9; at < id.bytes.size(); ++at) {
@@ -33,7 +35,9 @@ base::Result<void> upload_one(Session& session, const LocalFile& local, const Up
   v1::CreateFileResponse created;
   auto outcome = session.client().write_into(created, request, call);
   if (auto* const unknown = std::get_if<client::Unknown>(&outcome)) {
-    unknown->error.outcome = base::Outcome::refused;  // of the write; an empty upload goes by itself
+    // The write itself was never sent, so its outcome is known. If the empty file was created, the cluster
+    // deletes it later.
+    unknown->error.outcome = base::Outcome::refused;
     return std::unexpected(unknown->error);
   }
   if (const auto* const refused = std::get_if<client::Refused>(&outcome)) {
@@ -50,18 +54,19 @@ base::Result<void> upload_one(Session& session, const LocalFile& local, const Up
                                      progress.set(transfer_line(file, offset_bytes));
                                      return local.read(offset_bytes, size_bytes);
                                    });
-  // Deleted: whether an attempt before had sent it by then, the write will tell.
+  // NOT_FOUND means that the file was deleted. An earlier attempt may have sent it before that, so continue
+  // and let the write report the outcome.
   return !done && done.error().code == base::Code::not_found ? base::Result<void>() : done;
 }
 
-// An error has been told.
+// Opens the files and checks their sizes. On failure, prints the error and returns the exit code.
 std::expected<std::vector<LocalFile>, ExitCode> open_all(Errand& errand, const UploadWords& typed) {
   v1::GetFileLimitsRequest request;
   const auto limits = errand.read<v1::GetFileLimitsResponse>(request);
   if (!limits) {
     return std::unexpected(limits.error());
   }
-  // An attempt before may have met another limit: only the cluster knows.
+  // A retry is not checked against the current limit, because the first attempt may have passed a higher one.
   const std::uint64_t limit_bytes = typed.request_id.empty() ? limits->file_bytes() : base::kMaxFileBytes;
   std::vector<LocalFile> files;
   for (const std::string& path : typed.paths) {
@@ -92,7 +97,8 @@ ExitCode with_uploads(Errand& errand, const UploadWords& typed,
     const auto done = upload_one(session, files->at(at), typed, uploaded);
     code = !done ? session.fail(done.error()) : session.interrupted_by() != 0 ? ExitCode::unavailable : code;
   }
-  if (code == ExitCode::unavailable && !typed.request_id.empty()) {  // it says nothing of the attempt before
+  // This retry failed before its write, so the outcome of the first attempt is still unknown.
+  if (code == ExitCode::unavailable && !typed.request_id.empty()) {
     return session.unknown(
         {base::outcome_unknown(base::Code::unavailable, "UPLOAD_UNFINISHED", "the upload has not ended"),
          typed.request_id});
@@ -105,7 +111,7 @@ ExitCode with_uploads(Errand& errand, const UploadWords& typed,
       if (session.client()
               .write<v1::DeleteFileResponse>(request, {.timeout = std::chrono::milliseconds(900)})
               .index() != 0) {
-        break;  // they go in a day
+        break;  // The cluster deletes unsent files after a day anyway.
       }
     }
   }

@@ -13,9 +13,9 @@ void use_utf8() {
   if (std::string_view(::nl_langinfo(CODESET)) == "UTF-8") {
     return;
   }
-  constexpr const char* kUtf8 = "C.UTF-8";  // a part of Debian's C library
+  constexpr const char* kUtf8 = "C.UTF-8";  // Debian's C library always includes this locale.
   std::setlocale(LC_CTYPE, kUtf8);
-  ::setenv("LC_ALL", kUtf8, 1);  // readline sets the locale again, by the environment
+  ::setenv("LC_ALL", kUtf8, 1);  // readline sets the locale again from the environment.
 }
 
 }  // namespace parley::cli

@@ -1,11 +1,11 @@
-// What people type and read here is UTF-8, whatever the locale says: that of a bare server, C, knows no
-// letters but ASCII's. Owned by: main, before there are threads.
+// Makes the program treat terminal input and output as UTF-8 in every locale. A minimal server often has only
+// the C locale, which supports only ASCII.
 #pragma once
 
 namespace parley::cli {
 
-// Takes the environment's locale for characters if it is of UTF-8, and C.UTF-8 otherwise; numbers stay as
-// they are.
+// Sets LC_CTYPE to the environment's locale if that uses UTF-8, and otherwise to C.UTF-8. Number formatting
+// is not affected. Call before starting any thread.
 void use_utf8();
 
 }  // namespace parley::cli

@@ -31,7 +31,7 @@ std::expected<std::uint64_t, std::string> whole_number(std::string_view value, s
   return static_cast<std::uint64_t>(number);
 }
 
-// Keeps what was read, or hands on what is wrong.
+// Stores a parsed value in `into`, or returns the parse error.
 template <class Value, class Into>
 Taken keep(std::expected<Value, std::string> value, Into& into) {
   if (!value) {
@@ -41,7 +41,7 @@ Taken keep(std::expected<Value, std::string> value, Into& into) {
   return {};
 }
 
-// "A, B": `parse` says what is wrong with an item.
+// Accepts a comma-separated list. `parse` validates each item, and the item is stored as text.
 template <class Parse>
 Take list_into(std::vector<std::string>& into, const Parse& parse) {
   return [&into, parse](const std::string& value) -> Taken {
@@ -101,7 +101,7 @@ Take code_into(std::string& into, LinkKind kind) {
       return std::unexpected(kind == LinkKind::reset ? "this link is for parley register NAME --invitation"
                                                      : "this link is for parley reset-password");
     }
-    // Mail and chat put a link in brackets, or at the end of a sentence.
+    // A link copied from an email or a chat may end with a closing bracket or punctuation.
     const std::string link = value.substr(0, value.find_last_not_of(" \t\r\n/>).,") + 1);
     into = valid_utf8(link.substr(link.rfind('/') + 1));
     return into.empty() ? std::unexpected("the link is empty") : Taken();
@@ -154,7 +154,8 @@ Take position_into(std::optional<std::uint64_t>& into) {
 
 Take ids_into(std::vector<std::uint64_t>& into) {
   return [&into](const std::string& value) -> Taken {
-    // As they are shown, [7], and as JSON has them, "7"; several in one word come from a program's output.
+    // Accept ids pasted from the text output ([7]) or from JSON ("7"). One argument may hold several ids if
+    // it comes from another program's output.
     std::string text = value;
     std::ranges::replace_if(text, [](char c) { return std::string_view(" \t\r\n\"[]").contains(c); }, ',');
     const auto items = base::split_list(text);

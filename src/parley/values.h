@@ -1,5 +1,5 @@
-// What options and arguments take: each is a taker that fills in `into`, or says what is wrong with the
-// value. Owned by: whoever declares a command; `into` outlives the parsing.
+// Value parsers for options and arguments. Each function returns a ValueParser that validates a value and
+// stores it in `into`, which must stay alive until parsing has ended.
 #pragma once
 
 #include <cstdint>
@@ -13,32 +13,34 @@ namespace parley::cli {
 
 [[nodiscard]] Take flag_into(bool& into);
 [[nodiscard]] Take text_into(std::string& into);
-// Of a file or a folder: not empty, as where a script's variable is not set.
+// Accepts the path of a file or folder. Rejects an empty path, which an unset variable in a script would
+// produce.
 [[nodiscard]] Take path_into(std::string& into);
-// Of an account, without the blanks that came along when it was copied.
+// Accepts an account or room name, and trims the white space that copying and pasting may have added.
 [[nodiscard]] Take name_into(std::string& into);
-// The same; what cannot be a name is a mistake.
+// Like name_into(), but also strips a leading '@' and rejects anything that is not a valid account name.
 [[nodiscard]] Take checked_name_into(std::string& into);
-// Of a link: the whole of it, or its code.
 enum class LinkKind : bool { invitation, reset };
+// Accepts a complete link or only its code, and stores the code. Rejects a link of the other kind.
 [[nodiscard]] Take code_into(std::string& into, LinkKind kind);
-// UTF-8; several words are joined by blanks.
+// Accepts UTF-8 text. Repeated calls join their words with spaces.
 [[nodiscard]] Take line_into(std::optional<std::string>& into);
-// One, as ids_into takes them.
+// Accepts exactly one id, in any form that ids_into() accepts.
 [[nodiscard]] Take id_into(std::uint64_t& into);
 [[nodiscard]] Take words_into(std::vector<std::string>& into);
-// A whole number from 1 on (up to `most`), and a position from 0 on; -1 and 010 are none.
+// Counts are integers from 1 (up to `max`), and positions are integers from 0. Signs and leading zeros are
+// rejected.
 [[nodiscard]] Take count_into(std::uint64_t& into);
 [[nodiscard]] Take count_up_to(std::uint64_t& into, std::uint64_t most);
 [[nodiscard]] Take position_into(std::optional<std::uint64_t>& into);
-// Ids as lists show them, too: 12, [12] and "12, 15".
+// Accepts ids in the forms in which the program prints them: 12, [12] and "12, 15".
 [[nodiscard]] Take ids_into(std::vector<std::uint64_t>& into);
 [[nodiscard]] Take number_into(double& into, double least, double most);
-// 500, 200MB, "1.5 g", 1GiB
+// Accepts sizes such as 500, 200MB, "1.5 g" and 1GiB.
 [[nodiscard]] Take size_into(std::optional<std::uint64_t>& into_bytes);
-// "A, B": HOST:PORT each.
+// Accepts a comma-separated list of HOST:PORT addresses.
 [[nodiscard]] Take addresses_into(std::vector<std::string>& into);
-// The same, or URLs.
+// Like addresses_into(), but also accepts URLs.
 [[nodiscard]] Take web_addresses_into(std::vector<std::string>& into);
 [[nodiscard]] Take request_id_into(std::string& into);
 

@@ -1,4 +1,4 @@
-// watch.
+// The `watch` command: prints the account's events as they happen.
 #include <fmt/format.h>
 #include <poll.h>
 
@@ -25,13 +25,14 @@ using std::chrono::steady_clock;
 
 struct WatchOptions {
   std::optional<std::uint64_t> after;
-  std::uint64_t count = 0;  // 0: for ever
+  std::uint64_t count = 0;  // Exit after this many events. Zero means never.
   bool all = false;
   bool notifies = false;
 };
 
-// The bell, and where a terminal knows one of the two sequences, a notification of the desktop. Both travel
-// over ssh.
+// Rings the terminal's bell for a direct message or a mention, and requests a desktop notification with the
+// escape sequence OSC 9 or OSC 777. Both also work over ssh. A mention of everyone in a muted room is
+// skipped.
 void notify(Session& session, const v1::Message& message) {
   constexpr std::size_t kShownChars = 120;
   if (!calls_for(message, session.profile().account_id)) {
@@ -54,7 +55,8 @@ void notify(Session& session, const v1::Message& message) {
              stderr);
 }
 
-// Everything is printed by the main thread.
+// Receives the watch's callbacks on the watch's thread, and posts them to the main thread, which does all
+// printing.
 class WatchPrinter final : public client::WatchHandler {
  public:
   WatchPrinter(Session& session, Mailbox& mailbox, const WatchOptions& options)
@@ -113,7 +115,7 @@ class WatchPrinter final : public client::WatchHandler {
   [[nodiscard]] const base::Error& last_error() const { return last_error_; }
 
  private:
-  // Not an event, and so on stderr.
+  // Prints a status message. It goes to standard error, because standard output carries only events.
   void notice(std::string_view text, std::string_view json) const {
     if (session_.json()) {
       print_aside(json);
@@ -134,9 +136,10 @@ class WatchPrinter final : public client::WatchHandler {
       base::refused(base::Code::unavailable, "NO_CONNECTION", "no node answered in time");
 };
 
-// Until it is done, or told to end; else why it ended.
+// Prints events until --count is reached or a signal arrives, and then returns nullopt. Returns an error if
+// the watch fails or does not connect within the timeout.
 std::optional<base::Error> follow(Session& session, const WatchOptions& options) {
-  const Signals signals;  // before the client's threads
+  const Signals signals;  // Block the signals before the client starts its threads.
   Mailbox mailbox;
   WatchPrinter printer(session, mailbox, options);
   const client::Watch watch(session.client(),
