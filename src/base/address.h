@@ -1,5 +1,4 @@
-// Address: HOST:PORT, as every flag and every announced address of Parley is written.
-// Owned by: nobody, a value. Any thread.
+// Address is a host and a port, in the HOST:PORT form that all flags and announced addresses use.
 #pragma once
 
 #include <compare>
@@ -15,11 +14,11 @@ struct Address {
   std::uint16_t port = 0;
   auto operator<=>(const Address&) const = default;
 
-  [[nodiscard]] bool is_loopback() const;  // 127.0.0.0/8, ::1 or localhost
+  [[nodiscard]] bool is_loopback() const;  // True for 127.0.0.0/8, ::1 and localhost.
 };
 
-// HOST:PORT, or [IPV6]:PORT. A scheme in front, an empty host and a port outside 1..65535 are refused; the
-// error says what was wrong and how it is written. Port 0 is allowed only with `allow_port_0` ("choose one").
+// Parses HOST:PORT or [IPV6]:PORT. Rejects a URL scheme, an empty host and a port outside 1..65535, with a
+// message that explains the correct form. `allow_port_0` also permits port 0, which means "any free port".
 [[nodiscard]] std::expected<Address, std::string> parse_address(std::string_view text,
                                                                 bool allow_port_0 = false);
 

@@ -1,4 +1,4 @@
-// How the state names what the store of blobs keeps. Owned by: nobody, values. Any thread.
+// The types with which the state machine and the blob store refer to blobs.
 #pragma once
 
 #include <array>
@@ -8,25 +8,27 @@
 
 namespace parley::base {
 
-// BLAKE2b-256 of the bytes.
+// The BLAKE2b-256 hash of a blob's bytes.
 struct BlobHash {
   std::array<std::uint8_t, 32> bytes{};
   auto operator<=>(const BlobHash&) const = default;
 };
 
-// Blobs lie on shelves, by the first byte of their hash.
+// Blobs are divided into buckets by the first byte of their hash.
 inline constexpr unsigned kShelves = 256;
 
+// A blob that belongs to a file in the state.
 struct NamedBlob {
   BlobHash hash;
   std::uint32_t size_bytes = 0;
-  bool is_stored = false;  // on a majority; otherwise it is on its way there
+  // True once a majority of the voters has the blob. False while it is being uploaded.
+  bool is_stored = false;
 };
 
-// All that a state names on some shelves in a row, in order of hash.
+// All blobs that the state refers to in a range of consecutive buckets, sorted by hash.
 struct NamedBlobs {
   std::vector<NamedBlob> blobs;
-  unsigned next_shelf = 0;
+  unsigned next_shelf = 0;  // The first bucket after the range.
 };
 
 }  // namespace parley::base

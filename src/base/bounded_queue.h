@@ -1,6 +1,8 @@
-// BoundedQueue: the one kind of queue between two threads. It has a name and a bound; a full queue refuses
-// (P6) or waits, the caller chooses which. Owned by: whoever wires the two threads. Any thread pushes;
-// pop_all* is for the one consuming thread, pop_some for several.
+// BoundedQueue is a named queue with a fixed capacity, for passing items between threads. When the queue is
+// full, a producer either fails at once (P6) or waits, depending on the method that it calls.
+//
+// Any thread may push. With a single consumer, only that thread may call pop_all() and pop_all_until().
+// Multiple consumers call pop_some().
 #pragma once
 
 #include <chrono>
@@ -28,7 +30,7 @@ class BoundedQueue {
 
   [[nodiscard]] const std::string& name() const { return name_; }
 
-  // False, and `item` untouched, if the queue is full or closed.
+  // Returns false, and leaves `item` unchanged, if the queue is full or closed.
   [[nodiscard]] bool try_push(T&& item) {
     bool was_empty = false;
     {
@@ -43,7 +45,7 @@ class BoundedQueue {
     return true;
   }
 
-  // Waits for room. False if the queue is closed.
+  // Waits until the queue has space for `item`. Returns false if the queue is closed.
   [[nodiscard]] bool push_waiting(T&& item) {
     bool was_empty = false;
     {
@@ -59,8 +61,8 @@ class BoundedQueue {
     return true;
   }
 
-  // Takes everything there is, waiting until `deadline` for the first item. Empty: the deadline came, or the
-  // queue is closed and drained.
+  // Removes and returns all items, after waiting until `deadline` for the first one. The result is empty if
+  // the deadline has passed, or if the queue is closed and drained.
   [[nodiscard]] std::deque<T> pop_all_until(std::chrono::steady_clock::time_point deadline)
     requires(WhoPops == Consumers::one)
   {
@@ -81,14 +83,16 @@ class BoundedQueue {
     }
   }
 
-  // As pop_all_until, without a deadline: empty means closed and drained.
+  // Like pop_all_until(), but without a deadline. The result is empty only if the queue is closed and
+  // drained.
   [[nodiscard]] std::deque<T> pop_all()
     requires(WhoPops == Consumers::one)
   {
     return pop_all_until(std::chrono::steady_clock::time_point::max());
   }
 
-  // Up to `max_items`: waits for the first; empty means closed and drained.
+  // Waits until the queue has an item, then removes and returns up to `max_items` items. The result is empty
+  // only if the queue is closed and drained.
   [[nodiscard]] std::deque<T> pop_some(std::size_t max_items)
     requires(WhoPops == Consumers::several)
   {
@@ -105,7 +109,7 @@ class BoundedQueue {
     return taken;
   }
 
-  // Refuses what comes from now on; what is inside can still be taken.
+  // Makes all later pushes fail. Consumers can still pop the items that are already queued.
   void close() {
     {
       const std::scoped_lock lock(mutex_);
@@ -122,7 +126,7 @@ class BoundedQueue {
   }
 
  private:
-  // The one consumer takes everything: who pushed first has woken it for those who follow.
+  // A single consumer always takes all items, so only a push into an empty queue has to wake it.
   void wake_consumer(bool was_empty) {
     if constexpr (WhoPops == Consumers::several) {
       not_empty_.notify_one();
@@ -135,7 +139,7 @@ class BoundedQueue {
   const std::size_t capacity_items_;
   mutable std::mutex mutex_;
   Parker one_consumer_;
-  std::condition_variable not_empty_;  // for several consumers
+  std::condition_variable not_empty_;  // Used only with multiple consumers.
   std::condition_variable not_full_;
   std::deque<T> items_;
   bool closed_ = false;

@@ -1,6 +1,8 @@
-// ByteReader: takes fields off the front of foreign bytes, checking every length. After the first field that
-// is not there all are zero or empty, and failed() says so: a decoder checks once, not at every field. Owned
-// by: whoever decodes. One thread. The bytes must outlive it.
+// ByteReader reads fields from the front of untrusted bytes, and checks every length. Once a read runs past
+// the end, that read and all later ones return zero or an empty view, and failed() returns true. A decoder
+// therefore checks for failure once, not after every field.
+//
+// The bytes must outlive the reader. Not thread-safe.
 #pragma once
 
 #include <concepts>
@@ -15,6 +17,7 @@ class ByteReader {
  public:
   explicit ByteReader(std::string_view bytes) : rest_(bytes) {}
 
+  // Reads a little-endian integer.
   template <std::unsigned_integral T>
   [[nodiscard]] T take() {
     if (rest_.size() < sizeof(T)) {
@@ -38,7 +41,7 @@ class ByteReader {
 
   [[nodiscard]] bool failed() const { return failed_; }
   [[nodiscard]] std::size_t left_bytes() const { return rest_.size(); }
-  // Everything was there and nothing is left over.
+  // Returns true if all reads succeeded and no bytes remain.
   [[nodiscard]] bool is_done() const { return !failed_ && rest_.empty(); }
 
  private:

@@ -8,7 +8,7 @@ namespace {
 
 char small(char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c; }
 
-// Letters that are wrong, missing, too many, or changed places with the next.
+// Counts the substitutions, insertions, deletions and swaps of adjacent characters that turn `a` into `b`.
 std::size_t distance(std::string_view a, std::string_view b) {
   std::vector<std::vector<std::size_t>> to(a.size() + 1, std::vector<std::size_t>(b.size() + 1));
   for (std::size_t i = 0; i <= a.size(); ++i) {
@@ -35,7 +35,7 @@ std::optional<std::string_view> closest_name(std::string_view typed,
     return std::nullopt;
   }
   const auto best = std::ranges::min_element(names, {}, [typed](auto name) { return distance(typed, name); });
-  // Of three letters one may be wrong.
+  // A name counts as close if at most one character in three is wrong.
   const bool is_close = 3 * distance(typed, *best) <= std::max(typed.size(), best->size());
   return is_close ? std::optional(*best) : std::nullopt;
 }

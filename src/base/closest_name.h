@@ -1,4 +1,4 @@
-// Names that people mistype: of commands, flags and keys. Owned by: nobody. Any thread.
+// Finds "did you mean" suggestions for mistyped commands, flags and configuration keys.
 #pragma once
 
 #include <optional>
@@ -7,7 +7,7 @@
 
 namespace parley::base {
 
-// The one of `names` that `typed` is most likely meant to be; nothing: none is close.
+// Returns the element of `names` that is most similar to `typed`, or nullopt if no name is similar enough.
 [[nodiscard]] std::optional<std::string_view> closest_name(std::string_view typed,
                                                            const std::vector<std::string_view>& names);
 

@@ -1,4 +1,4 @@
-// Outgoing connections. Owned by: nobody. Any thread.
+// Opens outgoing TCP connections without blocking.
 #pragma once
 
 #include <cstdint>
@@ -6,10 +6,10 @@
 
 namespace parley::base {
 
-// A socket that is on its way there, or there, and does not block; -1: there is none. Whoever gets it closes
-// it. `host`: in numbers.
+// Starts connecting to `host`, which must be a numeric IP address. Returns a non-blocking socket that is
+// connected or still connecting, or -1 on failure. The caller must close the socket.
 [[nodiscard]] int begin_to_connect(const std::string& host, std::uint16_t port);
-// Of such a socket, once it can be written: it has arrived.
+// Returns whether a connection from start_connect() succeeded. Call this once the socket is writable.
 [[nodiscard]] bool is_connected(int socket);
 
 }  // namespace parley::base

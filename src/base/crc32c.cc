@@ -12,9 +12,10 @@
 namespace parley::base {
 namespace {
 
-constexpr std::uint32_t kPolynomial = 0x82f6'3b78;  // reflected
+constexpr std::uint32_t kPolynomial = 0x82f6'3b78;  // The Castagnoli polynomial, with its bits reversed.
 
-// tables[k][b]: what byte b adds when k zero bytes follow it ("slicing by 8").
+// Lookup tables for the "slicing by 8" algorithm. tables[k][b] is the contribution to the checksum of byte b
+// followed by k zero bytes.
 using Tables = std::array<std::array<std::uint32_t, 256>, 8>;
 
 constexpr Tables make_tables() {

@@ -1,5 +1,5 @@
-// CRC-32C (Castagnoli), as in iSCSI and ext4: the checksum of our on-disk formats. It finds damage by
-// accident, not by malice. Owned by: nobody. Any thread.
+// CRC-32C (Castagnoli), as used by iSCSI and ext4, is the checksum of Parley's on-disk formats. It detects
+// accidental corruption, but not deliberate tampering.
 #pragma once
 
 #include <cstdint>
@@ -7,10 +7,12 @@
 
 namespace parley::base {
 
-// Of `bytes` that follow bytes whose checksum is `crc` (0: nothing came before).
+// Returns the checksum of `bytes`. To checksum data in parts, pass the checksum of the earlier parts as
+// `crc`.
 [[nodiscard]] std::uint32_t crc32c(std::string_view bytes, std::uint32_t crc = 0);
 
-// The same without the processor's own instruction: for machines that lack it, and to test the other.
+// Computes the same checksum as crc32c() without the processor's CRC instruction. It is the fallback on
+// machines that lack the instruction, and tests compare the two implementations.
 [[nodiscard]] std::uint32_t crc32c_portable(std::string_view bytes, std::uint32_t crc = 0);
 
 }  // namespace parley::base

@@ -1,4 +1,4 @@
-// Descriptor: a file descriptor that is closed with its owner. Owned by: whoever holds it.
+// FileDescriptor owns a file descriptor and closes it on destruction. A negative value means "no descriptor".
 #pragma once
 
 #include <unistd.h>

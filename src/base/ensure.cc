@@ -12,9 +12,10 @@
 namespace parley::base {
 namespace {
 
-constexpr int kPatience_ms = 500;  // with whoever reads stderr
+constexpr int kPatience_ms = 500;  // How long to wait for stderr to become writable.
 
-// Ends the process where somebody else fills a shared pipe between poll and write, which then hangs.
+// Arms a timer that aborts the process after 5 seconds. Writing the error message can block forever if stderr
+// is a shared pipe that another writer fills between poll() and write().
 void abort_in_a_while() {
   sigevent event{};
   event.sigev_notify = SIGEV_SIGNAL;
@@ -27,7 +28,7 @@ void abort_in_a_while() {
   }
 }
 
-// Gives up where nobody takes it: what matters is that the process stops.
+// Gives up if stderr does not accept the text in time, because stopping the process matters more.
 void print_last_words(std::string_view text) {
   while (!text.empty()) {
     pollfd file{.fd = STDERR_FILENO, .events = POLLOUT, .revents = 0};

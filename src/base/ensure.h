@@ -1,5 +1,4 @@
-// ensure: a broken invariant stops the process, in release too.
-// Owned by: nobody. Any thread.
+// Assertions that stop the process when an invariant is broken, in release builds too. Thread-safe.
 #pragma once
 
 #include <source_location>
@@ -7,11 +6,11 @@
 
 namespace parley::base {
 
-// Writes the reason and the place to stderr and aborts. Never returns.
+// Writes `reason` and the source location to stderr, then aborts.
 [[noreturn]] void stop_process(std::string_view reason,
                                std::source_location where = std::source_location::current());
 
-// States an invariant. `reason` says what must hold.
+// Stops the process unless `holds` is true. `reason` describes the condition that must hold.
 inline void ensure(bool holds, std::string_view reason,
                    std::source_location where = std::source_location::current()) {
   if (!holds) [[unlikely]] {

@@ -1,5 +1,4 @@
-// Error: what a caller is told when something was not done, and whether it may still happen.
-// Owned by: nobody, a value. Any thread.
+// Error describes why an operation failed, and whether a failed write may still take effect.
 #pragma once
 
 #include <cstdint>
@@ -11,7 +10,7 @@
 
 namespace parley::base {
 
-// The canonical codes of gRPC, by their numbers.
+// The canonical gRPC status codes, with their standard numbers.
 enum class Code : std::uint8_t {
   ok = 0,
   cancelled = 1,
@@ -32,26 +31,27 @@ enum class Code : std::uint8_t {
   unauthenticated = 16,
 };
 
-// Of a write that was not done: `refused` = nothing happened; `unknown` = it may have happened or
-// may still happen, retry with the same request_id.
+// The outcome of a write that returned an error. `refused` means that this attempt had no effect. `unknown`
+// means that the write may have taken effect or may still do so; the client should retry with the same
+// request id.
 enum class Outcome : std::uint8_t { refused = 1, unknown = 2 };
 
-// What ails the node itself, where that is why it was not done: another node may do it. Known inside a node
-// only; clients are told a reason of the same name.
+// A problem of the node itself that made a request fail, so that another node may succeed. This value never
+// leaves the node. Clients receive an error `reason` of the same name.
 enum class NodeTrouble : std::uint8_t { none, state_failed, state_unreadable, no_leader, shutting_down };
 
-// Mirrors ErrorInfo of the public API.
+// Corresponds to ErrorInfo in the public API, together with the status code and message.
 struct Error {
   Code code = Code::internal;
   Outcome outcome = Outcome::refused;
-  std::string message;  // for people: what was wrong and what is allowed
-  std::string reason;   // stable, UPPER_SNAKE_CASE
+  std::string message;  // For people. Says what was wrong and what is allowed.
+  std::string reason;   // A stable identifier for programs, in UPPER_SNAKE_CASE.
   std::string field;
   std::string limit;
   std::vector<std::uint64_t> message_ids;
   std::uint32_t retry_after_ms = 0;
-  std::int64_t server_time_unix_ms = 0;  // 0: not set
-  Position position;                     // set: decided in the log, final for this request_id
+  std::int64_t server_time_unix_ms = 0;  // Zero if not set.
+  Position position;  // Set if a log entry decided the error, which makes it final for this request id.
   NodeTrouble trouble = NodeTrouble::none;
 
   [[nodiscard]] bool is_final() const { return !position.is_none(); }
@@ -61,13 +61,14 @@ struct Error {
 template <class T>
 using Result = std::expected<T, Error>;
 
+// These functions build an Error with Outcome::refused and Outcome::unknown, respectively.
 [[nodiscard]] Error refused(Code code, std::string reason, std::string message);
 [[nodiscard]] Error outcome_unknown(Code code, std::string reason, std::string message);
-// UNAVAILABLE, with the reason that names this trouble.
+// These overloads build an UNAVAILABLE error whose reason names the node's problem.
 [[nodiscard]] Error refused(NodeTrouble trouble, std::string message);
 [[nodiscard]] Error outcome_unknown(NodeTrouble trouble, std::string message);
 
-// "NOT_FOUND" and so on; "CODE_17" for a number that is none.
+// Returns the code's name, such as "NOT_FOUND". An undefined code is shown by number, such as "CODE_17".
 [[nodiscard]] std::string to_string(Code code);
 
 }  // namespace parley::base

@@ -1,5 +1,4 @@
-// Bytes as hexadecimal digits and back.
-// Owned by: nobody. Any thread.
+// Converts bytes and cluster ids to and from hexadecimal text.
 #pragma once
 
 #include <optional>
@@ -10,13 +9,13 @@
 
 namespace parley::base {
 
-// Lower case, two digits a byte.
+// Returns two lower-case digits for each byte.
 [[nodiscard]] std::string to_hex(std::string_view bytes);
 
-// Either case. Nothing if the length is odd or a character is no digit.
+// Accepts upper and lower case. Returns nullopt if the length is odd or a character is not a hex digit.
 [[nodiscard]] std::optional<std::string> from_hex(std::string_view digits);
 
-// 32 digits; the empty string for "none".
+// Returns 32 hex digits, or an empty string if the id is not set.
 [[nodiscard]] std::string to_string(const ClusterId& id);
 [[nodiscard]] std::optional<ClusterId> parse_cluster_id(std::string_view digits);
 

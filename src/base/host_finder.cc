@@ -27,18 +27,17 @@ bool is_ipv6(const std::string& host) {
 
 }  // namespace
 
-// Outlives the finder while a thread looks.
+// The cache entry for one name. The lookup thread shares ownership, so the entry can outlive the resolver.
 struct HostFinder::Host {
   std::mutex mutex;
   std::condition_variable changed;
-  Addresses found;  // last; a look in vain leaves it
+  Addresses found;  // The result of the last successful lookup. A failed lookup does not clear it.
   bool is_looking = false;
   bool was_looked_up = false;
 };
 
 HostFinder::HostFinder(std::function<Addresses(const std::string& host)> look) : look_(std::move(look)) {}
 
-// static
 HostFinder::Addresses HostFinder::look_up(const std::string& host) {
   addrinfo wanted{};
   wanted.ai_socktype = SOCK_STREAM;
@@ -75,7 +74,7 @@ std::expected<HostFinder::Addresses, HostFinder::Missing> HostFinder::find(const
       std::thread([host, name, look = look_] {
         Addresses found = look(name);
         const std::scoped_lock guard(host->mutex);
-        // DNS shuffles: another order is no move.
+        // DNS servers shuffle their records, so the same addresses in another order are not a change.
         if (!found.empty() && !std::ranges::is_permutation(found, host->found)) {
           host->found = std::move(found);
         }
@@ -84,7 +83,7 @@ std::expected<HostFinder::Addresses, HostFinder::Missing> HostFinder::find(const
         host->changed.notify_all();
       }).detach();
     } catch (const std::system_error&) {
-      host->is_looking = false;  // no thread can be had now: the next who asks begins one
+      host->is_looking = false;  // The thread could not be created. The next call tries again.
     }
   }
   host->changed.wait_until(lock, deadline, [&host] { return host->was_looked_up; });
@@ -102,7 +101,8 @@ std::string grpc_target(const HostFinder::Addresses& hosts, std::uint16_t port) 
     if (is_all_ipv4) {
       target += host;
     } else {
-      // As in a URL. One list has one kind: IPv4 is written in IPv6's way.
+      // A target lists addresses of one family only, so IPv4 addresses are written as IPv4-mapped IPv6. The
+      // brackets and the zone's % sign are percent-encoded, as in a URL.
       const auto zone = host.find('%');
       target += "%5B" + (is_ipv4(host) ? "::ffff:" + host : host.substr(0, zone)) +
                 (zone == std::string::npos ? "" : "%25" + host.substr(zone + 1)) + "%5D";

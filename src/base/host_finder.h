@@ -1,7 +1,7 @@
-// HostFinder: where hosts are, as the rest of the machine finds them (/etc/nsswitch.conf: a file, DNS,
-// .local). Nothing can stop getaddrinfo(), and a name whose server is silent takes it many seconds: so each
-// name is looked up by a thread of its own, and keeps no other waiting. Owned by: whoever connects. Any
-// thread.
+// HostResolver resolves host names with the system's resolver (/etc/nsswitch.conf: the hosts file, DNS,
+// .local names) and caches the results. getaddrinfo() cannot be cancelled, and takes many seconds if a name
+// server does not respond. Each name is therefore resolved on its own thread, so that a slow name does not
+// delay the others. Thread-safe.
 #pragma once
 
 #include <chrono>
@@ -19,14 +19,15 @@ namespace parley::base {
 class HostFinder {
  public:
   using Time = std::chrono::steady_clock::time_point;
-  using Addresses = std::vector<std::string>;  // in numbers; never empty where a host was found
+  using Addresses = std::vector<std::string>;  // Numeric IP addresses. Not empty if the host was found.
   enum class Missing : std::uint8_t { not_yet_found, no_such_host };
 
-  // `look`: nothing found is an empty list.
+  // `lookup` resolves one name, and returns an empty list on failure.
   explicit HostFinder(std::function<Addresses(const std::string& host)> look = look_up);
 
-  // As it was found last, while it is looked up again. Until `deadline` it waits for the first answer. An
-  // address is found at once.
+  // Returns the cached addresses of `host`, and starts a lookup in the background to refresh them. If no
+  // lookup of this name has finished yet, waits for the first one until `deadline`. A numeric address is
+  // returned at once.
   [[nodiscard]] std::expected<Addresses, Missing> find(const std::string& host, Time deadline = {});
 
  private:
@@ -35,10 +36,10 @@ class HostFinder {
 
   const std::function<Addresses(const std::string&)> look_;
   std::mutex mutex_;
-  std::map<std::string, std::shared_ptr<Host>> hosts_;  // guarded by mutex_
+  std::map<std::string, std::shared_ptr<Host>> hosts_;  // Guarded by mutex_.
 };
 
-// The name under which gRPC reaches all of these, and looks none of them up.
+// Returns a gRPC target that lists these numeric addresses, so that gRPC does no name lookup of its own.
 [[nodiscard]] std::string grpc_target(const HostFinder::Addresses& hosts, std::uint16_t port);
 
 }  // namespace parley::base

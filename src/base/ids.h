@@ -1,5 +1,4 @@
-// The ids that more than one layer speaks of.
-// Owned by: nobody, values. Any thread.
+// The id types that several layers share.
 #pragma once
 
 #include <array>
@@ -10,16 +9,18 @@
 
 namespace parley::base {
 
-// A node's number, chosen by the operator: 1 and up.
+// A node's number. The operator chooses it, and it is at least 1.
 using NodeId = StrongId<struct NodeIdTag, std::uint32_t>;
 
-// The random id of one life of a node's log (docs/protocol.md, rule 2): made with the log, never 0.
+// A random, non-zero number that is generated when a node's log is created. A node that loses its log gets a
+// new incarnation (docs/protocol.md, rule 2).
 using Incarnation = StrongId<struct IncarnationTag, std::uint64_t>;
 
-// A place in the replicated log. For chat it is also a message's id and a watch's resume point.
+// The index of an entry in the replicated log. The chat also uses it as the id of a message, and as the point
+// from which a watch resumes.
 using Position = StrongId<struct PositionTag, std::uint64_t>;
 
-// The random id of a cluster, made at founding. All zero: none yet.
+// A cluster's random id, generated at bootstrap. It is all zeros if the node has no cluster yet.
 struct ClusterId {
   std::array<std::uint8_t, 16> bytes{};
   auto operator<=>(const ClusterId&) const = default;

@@ -1,4 +1,4 @@
-// IpNetwork: an IP address, or all that begin like it. Owned by: nobody, a value. Any thread.
+// IpNetwork is a single IPv4 or IPv6 address, or a range of addresses in CIDR notation.
 #pragma once
 
 #include <array>
@@ -11,13 +11,14 @@ namespace parley::base {
 
 class IpNetwork {
  public:
-  // "192.0.2.1", "192.0.2.0/24", "2001:db8::/32", "[::1]", "fe80::1%eth0"
+  // Accepts forms such as "192.0.2.1", "192.0.2.0/24", "2001:db8::/32", "[::1]" and "fe80::1%eth0".
   [[nodiscard]] static std::optional<IpNetwork> parse(std::string_view text);
 
   [[nodiscard]] bool contains(const IpNetwork& other) const;
-  // What one household has: an address of IPv4, or a /64.
+  // Returns the range that one Internet subscriber typically controls: the address itself for IPv4, and the
+  // surrounding /64 for IPv6.
   [[nodiscard]] IpNetwork household() const;
-  // Its first address.
+  // Returns the first address of the range as text.
   [[nodiscard]] std::string address() const;
   bool operator==(const IpNetwork&) const = default;
 
@@ -25,7 +26,7 @@ class IpNetwork {
   [[nodiscard]] IpNetwork cut_to(unsigned bits) const;
   [[nodiscard]] bool is_version_4() const;
 
-  std::array<std::uint8_t, 16> bytes_{};  // IPv4 as ::ffff:192.0.2.1
+  std::array<std::uint8_t, 16> bytes_{};  // IPv4 is stored in mapped form, as in ::ffff:192.0.2.1.
   unsigned bits_ = 128;
 };
 

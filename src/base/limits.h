@@ -1,6 +1,5 @@
-// Every limit of Parley that a client can meet (docs/api.md). Those that apply uses are
-// constants of the log's format version: changing one changes what a log means. Owned by: nobody, constants.
-// Any thread.
+// The limits that a client can run into (docs/api.md). The limits that the state machine uses are part of the
+// log's format: changing one of them changes the result of applying an existing log.
 #pragma once
 
 #include <cstddef>
@@ -17,9 +16,9 @@ inline constexpr std::size_t kMaxGlobNamesLookedAt = 10'000;
 
 // Sessions
 inline constexpr std::size_t kMaxSessionsPerAccount = 20;
-inline constexpr std::int64_t kSessionLifetime_ms = 30LL * 24 * 3600 * 1000;  // of cluster time
+inline constexpr std::int64_t kSessionLifetime_ms = 30LL * 24 * 3600 * 1000;  // Measured in cluster time.
 
-// Links that invite, or reset a password
+// Invitation links and password reset links
 inline constexpr std::size_t kMaxLinks = 200;
 inline constexpr std::uint32_t kMaxLinkUses = 1'000;
 inline constexpr std::uint32_t kMaxLinkDays = 30;
@@ -27,37 +26,43 @@ inline constexpr std::uint32_t kMaxLinkDays = 30;
 // Messages
 inline constexpr std::size_t kMaxBodyBytes = 16'384;
 inline constexpr std::size_t kMaxIdsPerRequest = 1'000;
-inline constexpr std::size_t kMaxRowsPerCommand = 500;  // rule 9; a set of ids: its 1,000
+// The most rows that one command may change (rule 9). A command with a set of message ids may instead change
+// up to kMaxIdsPerRequest rows.
+inline constexpr std::size_t kMaxRowsPerCommand = 500;
 
-inline constexpr std::int64_t kEditTime_ms = 24LL * 3600 * 1000;  // from sent_at
+inline constexpr std::int64_t kEditTime_ms = 24LL * 3600 * 1000;  // Counted from the message's sent_at.
 inline constexpr std::size_t kMaxEdits = 20;
-inline constexpr std::size_t kMaxReactions = 400;  // to one message
-inline constexpr std::size_t kMaxEmojis = 20;      // different ones among them
+inline constexpr std::size_t kMaxReactions = 400;  // Per message.
+inline constexpr std::size_t kMaxEmojis = 20;      // Distinct emojis among one message's reactions.
 inline constexpr std::size_t kMaxEmojiBytes = 40;
-inline constexpr std::size_t kMaxPins = 50;        // of one conversation
-inline constexpr std::size_t kMaxMentions = 50;    // of one message; later ones are text
-inline constexpr std::size_t kMaxNamesShown = 20;  // of who reacted, or read
+inline constexpr std::size_t kMaxPins = 50;      // Per conversation.
+inline constexpr std::size_t kMaxMentions = 50;  // Per message. Further mentions are treated as plain text.
+// The most names shown in a list of the users who reacted to a message, or who read it.
+inline constexpr std::size_t kMaxNamesShown = 20;
 
 // Rooms and profiles
 inline constexpr std::size_t kMaxShownNameChars = 64;
-inline constexpr std::size_t kMaxLineChars = 250;  // a topic, a line about oneself, a search
+// For a room topic, a profile's "about" text and a search query.
+inline constexpr std::size_t kMaxLineChars = 250;
 inline constexpr std::size_t kMaxRoomMembers = 10'000;
 inline constexpr std::size_t kMaxRoomsPerAccount = 1'000;
 inline constexpr std::size_t kMaxMembersPerChange = 200;
-inline constexpr std::size_t kMaxUnreadCounted = 1'000;  // in one room
+inline constexpr std::size_t kMaxUnreadCounted = 1'000;  // A room's unread count stops at this number.
 
 // Files
 inline constexpr std::uint64_t kChunkBytes = 262'144;
-inline constexpr std::uint64_t kMaxFileBytes = 1ULL << 30U;  // whatever an admin allows
-inline constexpr std::uint64_t kMinChargedBytes = 4'096;     // what the smallest takes of a disk
-inline constexpr std::size_t kMaxFileNameBytes = 255;        // and of its type
+inline constexpr std::uint64_t kMaxFileBytes = 1ULL << 30U;  // An admin cannot set a higher limit than this.
+// Smaller files count as this size, which is what they occupy on disk.
+inline constexpr std::uint64_t kMinChargedBytes = 4'096;
+inline constexpr std::size_t kMaxFileNameBytes = 255;  // Also limits the file's media type.
 inline constexpr std::size_t kMaxFilesPerMessage = 10;
-inline constexpr std::size_t kMaxFileUses = 100;  // each is looked at to tell who may read it
-inline constexpr std::int64_t kUploadLifetime_ms =
-    24LL * 3600 * 1000;  // of cluster time, from its last chunk
-inline constexpr std::int64_t kUnusedFileLifetime_ms = 10LL * 60 * 1000;  // from the end of its last use
+inline constexpr std::size_t kMaxFileUses = 100;  // Per file. An access check examines each use of the file.
+// How long an upload that has not been used yet is kept after its latest chunk, in cluster time.
+inline constexpr std::int64_t kUploadLifetime_ms = 24LL * 3600 * 1000;
+// How long a file is kept after its last use has ended.
+inline constexpr std::int64_t kUnusedFileLifetime_ms = 10LL * 60 * 1000;
 
-// Pages
+// Pagination
 inline constexpr std::int32_t kDefaultPageSize = 50;
 inline constexpr std::int32_t kMaxPageSize = 500;
 inline constexpr std::size_t kMaxPageBytes = 1'048'576;
@@ -66,12 +71,13 @@ inline constexpr std::size_t kMaxPageBytes = 1'048'576;
 inline constexpr std::size_t kMaxRequestBytes = 1'048'576;
 inline constexpr std::int64_t kDefaultDeadline_ms = 10'000;
 inline constexpr std::int64_t kMaxDeadline_ms = 60'000;
-inline constexpr std::int64_t kNoLeaderAnswer_ms =
-    2'000;  // with no leader for this long: UNAVAILABLE at once
+// A node that has had no leader for this long fails requests at once with UNAVAILABLE.
+inline constexpr std::int64_t kNoLeaderAnswer_ms = 2'000;
 
-// Results of writes, kept for retries
-inline constexpr std::int64_t kResultLifetime_ms = 24LL * 3600 * 1000;  // of cluster time
+// Stored results of writes, which are kept to answer retries
+inline constexpr std::int64_t kResultLifetime_ms = 24LL * 3600 * 1000;  // Measured in cluster time.
 inline constexpr std::int64_t kMaxResults = 20'000'000;
+// How far a request id's time may be in the future.
 inline constexpr std::int64_t kMaxRequestIdAhead_ms = 60'000;
 
 // Watches

@@ -1,4 +1,4 @@
-// Where one may listen, and why not, in people's words. Owned by: nobody. Any thread.
+// Helpers for checking listen addresses and for explaining why listening failed.
 #pragma once
 
 #include <string>
@@ -7,10 +7,10 @@
 
 namespace parley::base {
 
-// 0.0.0.0 or ::, however they are written.
+// Returns true if the host is 0.0.0.0 or ::, in any spelling.
 [[nodiscard]] bool is_every_address(const Address& address);
 
-// Of an error of bind().
+// Returns a message for the operator that explains an errno value from bind().
 [[nodiscard]] std::string listen_trouble(int error_number);
 
 }  // namespace parley::base

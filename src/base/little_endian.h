@@ -1,5 +1,5 @@
-// Fixed-width integers as little-endian bytes, for formats of our own (log records, stamps, keys).
-// Owned by: nobody. Any thread.
+// Reads and writes fixed-width integers as little-endian bytes, for Parley's own binary formats such as log
+// records, timestamps and keys.
 #pragma once
 
 #include <bit>
@@ -19,7 +19,7 @@ void append_le(std::string& out, T value) {
   out.append(raw, sizeof(T));
 }
 
-// `at` + sizeof(T) must lie within `bytes`; the caller has checked the length.
+// Reads an integer at offset `at`. The caller must have checked that `bytes` holds sizeof(T) bytes there.
 template <std::unsigned_integral T>
 [[nodiscard]] T read_le(std::string_view bytes, std::size_t at) {
   T value{};

@@ -32,7 +32,9 @@ class File {
 
 using SocketCall = int (*)(int, const sockaddr*, socklen_t);
 
-// bind or connect. A socket's address has room for 107 bytes: a longer path is named by its open folder.
+// Calls bind() or connect() with the address of `folder`/`name`, and returns 0 or errno. A Unix socket
+// address holds only 107 bytes, so for a longer path the folder is opened and addressed through
+// /proc/self/fd.
 int with_address(SocketCall call, int socket, const std::string& folder, const std::string& name) {
   sockaddr_un address{};
   address.sun_family = AF_UNIX;
@@ -46,7 +48,7 @@ int with_address(SocketCall call, int socket, const std::string& folder, const s
     path = "/proc/self/fd/" + std::to_string(opened.get()) + "/" + name;
   }
   std::memcpy(address.sun_path, path.data(), path.size());
-  // NOLINTNEXTLINE(cppcoreguidelines-pro-type-reinterpret-cast): how the system wants it
+  // NOLINTNEXTLINE(cppcoreguidelines-pro-type-reinterpret-cast): the socket API requires this cast
   return call(socket, reinterpret_cast<const sockaddr*>(&address), sizeof(address)) == 0 ? 0 : errno;
 }
 
@@ -66,7 +68,7 @@ std::expected<int, int> listen_locally(const std::string& folder, const std::str
     ::unlink(path.c_str());
   }
   File socket(new_socket());
-  // The socket's own mode is the one that its file is made with.
+  // bind() creates the socket file with the mode of the socket, so the mode is set first.
   if (socket.get() < 0 || ::fchmod(socket.get(), kOwnersAlone) != 0) {
     return std::unexpected(errno);
   }

@@ -1,5 +1,5 @@
-// Local sockets: Unix sockets by the folder that they are in, however long its path is, and the one by which
-// an operator speaks to the node whose data folder it is. Owned by: nobody. Any thread.
+// Listens on and connects to Unix domain sockets, even if their path is too long for a socket address. Both
+// functions return a non-blocking socket that the caller must close, or an errno value.
 #pragma once
 
 #include <expected>
@@ -7,11 +7,11 @@
 
 namespace parley::base {
 
-// In the data folder, for who may open it: parleyd listens there, `parley cluster` connects.
+// The admin socket in a node's data folder. parleyd listens on it, and `parley cluster` connects to it.
 inline constexpr const char* kAdminSocketName = "admin.sock";
 
-// The file, or errno. Whoever gets it closes it. Neither blocks.
-// Listens, for this user alone. What is left of an earlier process is replaced: nobody else may work there.
+// Creates a socket that only the current user can connect to. An existing socket of that name is replaced, so
+// the caller must ensure that no other process is using the folder.
 [[nodiscard]] std::expected<int, int> listen_locally(const std::string& folder, const std::string& name);
 [[nodiscard]] std::expected<int, int> connect_locally(const std::string& folder, const std::string& name);
 

@@ -1,9 +1,9 @@
-// MembershipRecord: the cluster that a machine belongs to, as a small text file outside the data folder. The
-// record outlives a wiped or unmounted data disk, and keeps the machine from bootstrapping a second cluster.
-// The functions block the calling thread.
+// The membership record is a small text file outside the data folder that lists the cluster to which this
+// machine belongs. The record outlives a wiped or unmounted data disk, and keeps the machine from
+// bootstrapping a second cluster. The functions here block the calling thread.
 //
-// Each line is ID=HOST:PORT for a member, or HOST:PORT for a node whose id is unknown. # starts a comment
-// line.
+// Each line is ID=HOST:PORT for a member, or HOST:PORT for a node whose id is unknown. A line that starts
+// with # is a comment.
 #pragma once
 
 #include <expected>
@@ -16,13 +16,13 @@
 namespace parley::base {
 
 struct RecordedNode {
-  NodeId id;  // none: the node that enrolled this machine, which has not joined yet
+  NodeId id;  // Not set if this machine has only redeemed a join token at that node, and has not joined yet.
   Address peer_address;
   bool operator==(const RecordedNode&) const = default;
 };
 using MembershipRecord = std::vector<RecordedNode>;
 
-// The record's path in the folder that `parleyd --tls` names.
+// Returns the record's path within the folder that is given to `parleyd --tls`.
 [[nodiscard]] inline std::string membership_record_in(const std::string& tls_folder) {
   return tls_folder + "/cluster-members";
 }

@@ -7,10 +7,10 @@
 
 namespace parley::base {
 
-// The value of the metric `name`, which has no labels.
+// Returns the value of the metric `name`, which must have no labels, or nullopt if the metric is missing.
 [[nodiscard]] std::optional<double> find_metric(std::string_view text, std::string_view name);
 
-// The value of the first label of the metric `name`. Empty if the metric is missing.
+// Returns the value of the first label of the metric `name`, or an empty string if the metric is missing.
 [[nodiscard]] std::string find_metric_label(std::string_view text, std::string_view name);
 
 }  // namespace parley::base

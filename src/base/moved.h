@@ -1,4 +1,4 @@
-// Moved: what came of reading or writing a socket that does not block. Owned by: nobody, a value. Any thread.
+// IoResult is the result of one read or write on a non-blocking socket.
 #pragma once
 
 #include <sys/types.h>
@@ -9,11 +9,11 @@
 namespace parley::base {
 
 struct Moved {
-  std::size_t bytes = 0;  // 0: nothing can be moved now
-  bool has_ended = false;
+  std::size_t bytes = 0;   // Zero if the socket would block or the connection has ended.
+  bool has_ended = false;  // The connection was closed or has failed.
 };
 
-// Of what recv() or send() has just returned.
+// Converts the return value of recv() or send(). It reads errno, so call it directly after the system call.
 [[nodiscard]] inline Moved moved(ssize_t size) {
   if (size > 0) {
     return {.bytes = static_cast<std::size_t>(size)};

@@ -12,8 +12,8 @@ namespace {
 
 static_assert(std::atomic<std::uint32_t>::is_always_lock_free && sizeof(std::atomic<std::uint32_t>) == 4);
 
-// FUTEX_WAIT_BITSET takes a point in time of the monotonic clock, which is libstdc++'s steady_clock.
-// futex(2).
+// FUTEX_WAIT_BITSET takes an absolute time on the monotonic clock (see futex(2)). That is the clock behind
+// libstdc++'s steady_clock.
 void futex_wait(std::atomic<std::uint32_t>& word, std::uint32_t expected,
                 std::chrono::steady_clock::time_point deadline) {
   timespec until{};
@@ -36,7 +36,7 @@ void Parker::wait_until(std::chrono::steady_clock::time_point deadline) {
   if (state_.compare_exchange_strong(before, asleep, std::memory_order_acquire)) {
     futex_wait(state_, asleep, deadline);
   }
-  // Woken before, meanwhile, or not at all: the wake is used up.
+  // Consume the wake-up, if one arrived before or during the wait.
   state_.exchange(idle, std::memory_order_acquire);
 }
 

@@ -1,7 +1,10 @@
-// Parker: lets one thread sleep until another wakes it, or a deadline. A wake before the sleep is kept, once.
-// One system call to sleep and one to wake a sleeper, none otherwise; a condition variable of glibc takes
-// three, since its mutex counts as contended after every wait. Owned by: the queue of the thread that sleeps.
-// wait_until: that thread alone; wake: any thread.
+// Parker lets one thread sleep until another thread wakes it or a deadline passes. If wake() is called first,
+// the next wait returns at once; several such calls count as one.
+//
+// Sleeping takes one system call, and so does waking a thread that is asleep. A glibc condition variable
+// needs three, because its mutex counts as contended after every wait.
+//
+// Only one thread may wait. Any thread may call wake().
 #pragma once
 
 #include <atomic>
@@ -12,7 +15,7 @@ namespace parley::base {
 
 class Parker {
  public:
-  // By the monotonic clock. May return early for no reason: look again at what is waited for.
+  // May return early without a wake(), so the caller must check its condition again.
   void wait_until(std::chrono::steady_clock::time_point deadline);
   void wait() { wait_until(std::chrono::steady_clock::time_point::max()); }
 

@@ -1,6 +1,6 @@
-// Payload: immutable bytes that are shared, not copied. One entry's bytes go to the disk, to each
-// peer and to apply without a copy.
-// Owned by: nobody, a value. Any thread (the bytes never change once made).
+// Payload is an immutable, reference-counted byte string. It lets the disk writer, every peer connection and
+// the applier use a log entry's bytes without copying them. Threads can share the bytes, because they never
+// change.
 #pragma once
 
 #include <cstddef>
@@ -23,7 +23,7 @@ class Payload {
   [[nodiscard]] std::size_t size_bytes() const { return bytes_ ? bytes_->size() : 0; }
   [[nodiscard]] bool empty() const { return !bytes_; }
 
-  // By content: two payloads with the same bytes are the same value.
+  // Compares the bytes, not the pointers.
   bool operator==(const Payload& other) const { return bytes_ == other.bytes_ || view() == other.view(); }
 
  private:

@@ -1,4 +1,4 @@
-// Any bytes in a URL or a header. Owned by: nobody. Any thread.
+// Percent-encodes arbitrary bytes for use in a URL or an HTTP header.
 #pragma once
 
 #include <string>
@@ -6,7 +6,7 @@
 
 namespace parley::base {
 
-// As one part of a path, and as RFC 8187 wants it.
+// The result is valid both as one segment of a URL path and as a header parameter value (RFC 8187).
 [[nodiscard]] std::string percent_encoded(std::string_view bytes);
 
 }  // namespace parley::base

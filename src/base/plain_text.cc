@@ -26,7 +26,7 @@ void append_utf8(std::string& out, std::uint32_t code_point) {
   add_rest(0);
 }
 
-// `bytes` after the mark. Nothing: half a character is among them.
+// `bytes` excludes the byte order mark. Returns nullopt if the length is odd or a surrogate is unpaired.
 std::optional<std::string> utf8_of_utf16(std::string_view bytes, bool is_big_endian) {
   const auto unit = [bytes, is_big_endian](std::size_t at) {
     const std::uint32_t first = static_cast<std::uint8_t>(bytes[at]);

@@ -1,7 +1,4 @@
-// Text as people's programs save it, made the text that they wrote: without the byte-order mark, its lines
-// ended by
-// \n, and in UTF-8 where it was UTF-16 with a mark (Notepad's "Unicode", PowerShell's files). Owned by:
-// nobody. Any thread.
+// Normalizes text that was saved by an editor or a shell on any operating system.
 #pragma once
 
 #include <string>
@@ -11,7 +8,9 @@ namespace parley::base {
 
 inline constexpr std::string_view kByteOrderMark = "\xef\xbb\xbf";
 
-// What is neither UTF-8 nor such UTF-16 stays as it is: whoever checks it refuses it.
+// Removes the byte order mark and converts all line endings to \n. UTF-16 with a byte order mark, as
+// Notepad's "Unicode" format and PowerShell write it, is converted to UTF-8. Invalid encodings are not
+// repaired, so that the caller's validation can reject them.
 [[nodiscard]] std::string plain_text(std::string_view bytes);
 
 }  // namespace parley::base

@@ -1,5 +1,5 @@
-// The word for a request that is larger than any may be, the same wherever it is met: at a client, which does
-// not send it, and at a node, by whoever carries it. Owned by: nobody. Any thread.
+// Builds the error for a request that exceeds kMaxRequestBytes. The client library, which does not send such
+// a request, and all of a node's transports use this function, so that they report the same error.
 #pragma once
 
 #include <cstddef>
@@ -9,7 +9,7 @@
 
 namespace parley::base {
 
-// Beyond kMaxRequestBytes: INVALID_ARGUMENT, REQUEST_TOO_LARGE, refused. No size: it is not known how large.
+// Returns INVALID_ARGUMENT with the reason REQUEST_TOO_LARGE. Pass nullopt if the request's size is unknown.
 [[nodiscard]] Error request_too_large(std::optional<std::size_t> size_bytes);
 
 }  // namespace parley::base

@@ -1,4 +1,4 @@
-// Sizes of files, as people read them. Owned by: nobody. Any thread.
+// Formats file sizes for people to read.
 #pragma once
 
 #include <cstdint>
@@ -6,7 +6,8 @@
 
 namespace parley::base {
 
-// "999 B", "1.5 KB", "25 MB": in thousands, with one decimal below 100.
+// Returns text such as "999 B", "1.5 KB" or "25 MB". The units are powers of 1,000, and a number below 100
+// has up to one decimal place.
 [[nodiscard]] std::string size_words(std::uint64_t size_bytes);
 
 }  // namespace parley::base

@@ -9,8 +9,9 @@ namespace parley::base {
 
 void occupy_standard_files() {
   for (const int file : {STDIN_FILENO, STDOUT_FILENO, STDERR_FILENO}) {
-    // Nothing that is closed at exec can have come through it: a library's constructor took the number
-    // (gRPC's, for an event that it only tries).
+    // A descriptor with FD_CLOEXEC cannot have been inherited across exec. It means that the stream was
+    // closed and that a library's initializer has taken its number, as gRPC's does when it tests for eventfd
+    // support.
     const int flags = ::fcntl(file, F_GETFD);
     if (flags >= 0 && (flags & FD_CLOEXEC) == 0) {
       continue;

@@ -1,11 +1,13 @@
-// The three standard files, where whoever started the program closed some of them.
-// Owned by: nobody. Called first thing in main, before any file or connection is opened.
+// Protects a program that was started with stdin, stdout or stderr closed.
 #pragma once
 
 namespace parley::base {
 
-// A closed standard file's number would go to the next file, a connection say, and output into it. What
-// stands there instead cannot be written (read, for input), as if it were closed still.
+// Opens /dev/null in place of each closed standard stream. Otherwise the next file or connection would get
+// that descriptor number and receive the program's output. /dev/null is opened in the opposite direction
+// (stdin for writing, the others for reading), so using the stream still fails as if it were closed.
+//
+// Call this at the start of main(), before any file or connection is opened.
 void occupy_standard_files();
 
 }  // namespace parley::base

@@ -1,5 +1,4 @@
-// StrongId: an integer that cannot be mixed up with another kind of integer.
-// Owned by: nobody, a value. Any thread.
+// StrongId wraps an integer in a distinct type, so that the compiler rejects mixing up two kinds of id.
 #pragma once
 
 #include <compare>
@@ -9,7 +8,7 @@
 
 namespace parley::base {
 
-// `Tag` only tells the types apart. 0 means "none" for every id in Parley.
+// `Tag` serves only to make the types distinct. For every id in Parley, the value 0 means "none".
 template <class Tag, class Rep = std::uint64_t>
 class StrongId {
  public:

@@ -1,11 +1,11 @@
-// Names of hosts as the rest of the machine finds them. Owned by: main, before gRPC is used and there are
-// threads.
+// Makes gRPC resolve host names in the same way as other programs on the machine.
 #pragma once
 
 namespace parley::base {
 
-// gRPC's own resolver knows DNS and /etc/hosts alone: no .local name, and nothing else of /etc/nsswitch.conf.
-// Whoever sets GRPC_DNS_RESOLVER has chosen.
+// Selects the system's resolver, unless the user has set GRPC_DNS_RESOLVER. gRPC's built-in resolver supports
+// only DNS and /etc/hosts, and ignores .local names and the other sources in /etc/nsswitch.conf. Call this
+// from main(), before gRPC is used and before any thread starts.
 void use_system_names();
 
 }  // namespace parley::base

@@ -1,4 +1,4 @@
-// Lists as people type them: "A, B". Owned by: nobody. Any thread.
+// Trims text and splits comma-separated lists that people have typed, such as "A, B".
 #pragma once
 
 #include <string_view>
@@ -6,11 +6,12 @@
 
 namespace parley::base {
 
-// Without blanks and line ends around it; a no-break space, as pages give it to who copies, is one too.
+// Removes leading and trailing whitespace. That includes no-break spaces, which are common in text that was
+// copied from a web page.
 [[nodiscard]] std::string_view trimmed(std::string_view text);
 
-// What stands between the commas, each trimmed. Nothing between two of them, or after the last, is passed
-// over; so the list is empty where `text` holds nothing but blanks and commas.
+// Splits `text` at commas and trims each item. Empty items are skipped, so the result is empty if `text`
+// contains only whitespace and commas.
 [[nodiscard]] std::vector<std::string_view> split_list(std::string_view text);
 
 }  // namespace parley::base

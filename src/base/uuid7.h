@@ -1,5 +1,5 @@
-// RequestId: a UUIDv7 (RFC 9562, section 5.7), made by the client at the first attempt of a write. Ordered by
-// time, then by its random bits, as its 16 bytes are compared. Owned by: nobody, a value. Any thread.
+// RequestId is a UUIDv7 (RFC 9562, section 5.7) that a client generates before the first attempt of a write.
+// Ids compare bytewise, which orders them by time and then by their random bits.
 #pragma once
 
 #include <array>
@@ -12,22 +12,23 @@
 namespace parley::base {
 
 struct RequestId {
-  std::array<std::uint8_t, 16> bytes{};  // big-endian, as in the text form
+  std::array<std::uint8_t, 16> bytes{};  // Big-endian, in the same order as the text form.
   auto operator<=>(const RequestId&) const = default;
 
   [[nodiscard]] bool is_none() const { return *this == RequestId{}; }
-  // Milliseconds since 1970, the first 48 bits.
+  // Returns the time in the first 48 bits, in milliseconds since the Unix epoch.
   [[nodiscard]] std::int64_t unix_ms() const;
 };
 
-// `random` fills the 74 random bits (12 of rand_a are taken from its first two bytes, 62 of rand_b from the
-// others).
+// `random` supplies the 74 random bits. The RFC's 12-bit field rand_a comes from the first two bytes, and the
+// 62-bit field rand_b from the other eight.
 [[nodiscard]] RequestId make_request_id(std::int64_t unix_ms, const std::array<std::uint8_t, 10>& random);
 
-// 8-4-4-4-12 hexadecimal digits, version 7, variant 10; either case. The error says what was wrong.
+// Parses 8-4-4-4-12 hex digits in upper or lower case. The UUID must have version 7 and the variant bits 10.
+// The error describes what is wrong.
 [[nodiscard]] std::expected<RequestId, std::string> parse_request_id(std::string_view text);
 
-// Lower case, 36 characters.
+// Returns the 36-character form, in lower case.
 [[nodiscard]] std::string to_string(const RequestId& id);
 
 }  // namespace parley::base

@@ -3,7 +3,7 @@
 
 namespace parley::base {
 
-// For example "0.2.20261226072409+g733fc3b".
+// Returns a string such as "0.2.20261226072409+g733fc3b".
 [[nodiscard]] const char* version();
 
 }  // namespace parley::base

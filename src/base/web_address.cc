@@ -5,7 +5,7 @@
 namespace parley::base {
 namespace {
 
-constexpr std::size_t kMaxBytes = 255;  // as much as every part of a cluster passes on
+constexpr std::size_t kMaxBytes = 255;  // The longest address that all parts of a cluster can pass on.
 
 std::uint16_t usual_port(WebScheme scheme) { return scheme == WebScheme::https ? 443 : 80; }
 WebScheme usual_scheme(std::uint16_t port) { return port == 443 ? WebScheme::https : WebScheme::http; }

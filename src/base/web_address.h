@@ -1,5 +1,5 @@
-// WebAddress: where browsers find a node: HOST:PORT, or a URL where a proxy stands in front of it.
-// Owned by: nobody, a value. Any thread.
+// WebAddress is the address at which browsers reach a node. It is written as HOST:PORT, or as a URL if, for
+// example, a proxy is in front of the node.
 #pragma once
 
 #include <compare>
@@ -17,19 +17,22 @@ enum class WebScheme : std::uint8_t { http, https };
 struct WebAddress {
   WebScheme scheme = WebScheme::http;
   Address at;
-  std::string path = "/";  // begins and ends with '/'
+  std::string path = "/";  // Begins and ends with '/'.
   auto operator<=>(const WebAddress&) const = default;
 };
 
-// HOST:PORT (https where the port is 443), or http://HOST, https://HOST/PATH/ and so on.
+// Parses HOST:PORT, or a URL such as http://HOST or https://HOST/PATH/. HOST:PORT implies https if the port
+// is 443, and http otherwise.
 [[nodiscard]] std::expected<WebAddress, std::string> parse_web_address(std::string_view text);
 
-// As short as it can be parsed again: nodes and pages of before URLs know HOST:PORT alone.
+// Returns HOST:PORT if that form loses no information, and a URL otherwise. Nodes and web apps of older
+// releases understand only HOST:PORT.
 [[nodiscard]] std::string to_string(const WebAddress& address);
 
-// "https://example.org" as browsers write it, without the port that the scheme stands for.
+// Returns the origin as browsers write it, such as "https://example.org". The scheme's default port is
+// omitted.
 [[nodiscard]] std::string origin_of(WebScheme scheme, const Address& at);
-// With the path.
+// Returns the origin followed by the path.
 [[nodiscard]] std::string url_of(const WebAddress& address);
 
 }  // namespace parley::base

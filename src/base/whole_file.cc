@@ -13,7 +13,7 @@
 namespace parley::base {
 namespace {
 
-constexpr std::size_t kLongNameBytes = 240;  // leaves no room for an ending
+constexpr std::size_t kLongNameBytes = 240;  // A longer file name has no space for the temporary suffix.
 
 std::string folder_around(const std::string& path) {
   const auto slash = path.rfind('/');
@@ -61,7 +61,8 @@ std::expected<NewFile, std::string> NewFile::begin(std::string path, mode_t mode
   if (file.number() < 0) {
     return file_trouble("write", path);
   }
-  ::fchmod(file.number(), mode);  // from 0600; a USB stick's file system may know no modes
+  // Failure is ignored, because some file systems (on USB sticks, for example) have no modes.
+  ::fchmod(file.number(), mode);
   return NewFile(std::move(path), std::move(draft), std::move(file));
 }
 
@@ -98,7 +99,7 @@ std::expected<void, std::string> NewFile::keep_as(unsigned rename_flags) {
   const auto renamed = [this](unsigned flags) {
     return ::renameat2(AT_FDCWD, draft_.c_str(), AT_FDCWD, path_.c_str(), flags) == 0;
   };
-  // NFS knows no flags.
+  // NFS rejects rename flags with EINVAL. In that case, fall back to a plain rename.
   if (::fsync(file_.number()) != 0 || (!renamed(rename_flags) && (errno != EINVAL || !renamed(0)))) {
     return file_trouble("write", path_);
   }

@@ -1,5 +1,5 @@
-// Files that are read or written whole, outside the log and the state. Errors are for people, and name the
-// file. Owned by: whoever holds one. One thread, which they block.
+// Reads small text files and writes files atomically. The log and the state do not use these functions. All
+// calls block. Error messages are meant for people, and include the file's path.
 #pragma once
 
 #include <sys/types.h>
@@ -13,13 +13,15 @@
 
 namespace parley::base {
 
-// Of at most 1 MiB, as plain_text() makes it.
+// Reads a regular file of at most 1 MiB, and passes its contents through normalize_text().
 [[nodiscard]] std::expected<std::string, std::string> read_text_file(const std::string& path);
 
-// "cannot `verb` `path`: " and what errno says.
+// Returns the error "cannot <verb> <path>: <description of errno>".
 [[nodiscard]] std::unexpected<std::string> file_trouble(std::string_view verb, const std::string& path);
 
-// NewFile: is there under its name whole and synced, or not at all.
+// AtomicFileWriter writes to a temporary file, then syncs it and renames it to the final path. The file
+// therefore appears complete or not at all. Destroying the writer without a commit deletes the temporary
+// file. Not thread-safe.
 class NewFile {
  public:
   [[nodiscard]] static std::expected<NewFile, std::string> begin(std::string path, mode_t mode = 0600);
@@ -27,12 +29,14 @@ class NewFile {
   NewFile& operator=(NewFile&&) = delete;
   ~NewFile();
 
-  // Where root writes for a service: the file belongs to whom its folder belongs.
+  // If the process runs as root, gives the file the same owner as its folder, so that a service that runs as
+  // that user can use the file.
   [[nodiscard]] std::expected<void, std::string> give_to_folder_owner();
   [[nodiscard]] std::expected<void, std::string> write(std::string_view bytes);
-  // Once. It takes the place of what has its name.
+  // Publishes the file, and replaces any existing file at the path. A writer can commit only once.
   [[nodiscard]] std::expected<void, std::string> keep() { return keep_as(0); }
-  // Instead: it fails where something has its name.
+  // Like commit(), but fails if the path exists. On a file system without RENAME_NOREPLACE, such as NFS, it
+  // behaves like commit().
   [[nodiscard]] std::expected<void, std::string> keep_if_new();
 
  private:
@@ -42,7 +46,7 @@ class NewFile {
 
   std::string path_;
   std::string draft_;
-  Descriptor file_;  // none: kept, or moved from
+  Descriptor file_;  // Holds -1 after a commit or a move.
 };
 
 }  // namespace parley::base
