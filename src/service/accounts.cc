@@ -1,4 +1,4 @@
-// CreateAccount, DeleteAccount, GetAccount, ListAccounts.
+// The handlers of CreateAccount, DeleteAccount, GetAccount and ListAccounts.
 #include <memory>
 #include <string>
 #include <utility>
@@ -27,8 +27,9 @@ void answer_created(const CreatePtr& call, const std::string& token, const chat:
   call->succeed();
 }
 
-// Rule 5: this request_id made the account before. Whoever knows its password gets a session and the first
-// position; anybody else hears nothing of the first request.
+// Handles a CreateAccount whose request id has already created the account (rule 5). A caller with the
+// account's password gets a new session and the original position. Any other caller gets REQUEST_ID_REUSED,
+// and learns nothing about the first request.
 void create_again(const CreatePtr& call, const chat::CommandResult& first) {
   auto account = std::make_shared<chat::Account>();
   auto find = [id = first.account, account](chat::Reader& reader) {
@@ -54,7 +55,7 @@ void propose_account(const CreatePtr& call, chat::CreateAccount command) {
   command.session = token->hash;
   command.origin = origin_if_understood(*call);
   if (!command.origin) {
-    command.invitation.reset();  // there are none yet
+    command.invitation.reset();  // The cluster's state format is too old to have invitations.
   }
   propose(
       call, sealed(std::move(command)), [call, token = *std::move(token)](const chat::CommandResult& result) {

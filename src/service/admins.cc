@@ -1,4 +1,4 @@
-// GetRegistration, SetRegistration, ListPeople, SetStanding, ListAuditLog.
+// The handlers of GetRegistration, SetRegistration, ListPeople, SetStanding and ListAuditLog.
 #include "service/authorize.h"
 #include "service/convert.h"
 #include "service/fields.h"

@@ -1,13 +1,16 @@
-// Answers on their way out, and the one budget of bytes that all of them share, unary ones and what waits in
-// streams: a client that asks and does not read must not fill this node's memory. Nor must it keep others
-// from writing: what writes have used is counted apart, and they are refused by that alone.
+// ResponseBudget limits the memory held by responses that clients have not read yet, in both unary calls and
+// streams. A client that sends requests and never reads must not exhaust the node's memory. It must not block
+// other clients' writes either, so responses to writes are also counted separately, and only that count can
+// cause a write to be refused.
 //
-// In all there is never more than
-// - the budget: beyond it nothing of a read is kept;
-// - 40 KiB for each stream, which is 20 in its queue and 20 that are being written;
-// - the budget once more for writes, and the answers of those that were under way when they had used it up.
-// Owned by: a charge goes with its bytes, and is given back when they are written or thrown away; the budget
-// by the service and its charges. Any thread.
+// The total never exceeds the sum of these three amounts:
+//
+// - The budget. A response to a read that does not fit is discarded.
+// - 40 KiB for each stream: 20 KiB in its queue and 20 KiB that are being written.
+// - A second budget for writes, plus the responses to writes that were in progress when it ran out.
+//
+// A ResponseCharge travels with the bytes that it accounts for, and releases them when they have been written
+// or discarded. ResponseBudget is thread-safe, and its charges keep it alive.
 #pragma once
 
 #include <algorithm>
@@ -22,7 +25,7 @@ namespace parley::service {
 
 class AnswerBudget;
 
-// Bytes that count until it goes.
+// Counts a number of bytes against the budget until this object is destroyed.
 class AnswerCharge {
  public:
   AnswerCharge() = default;
@@ -44,9 +47,11 @@ class AnswerCharge {
   }
 
   [[nodiscard]] std::size_t bytes() const { return bytes_; }
-  // Encoded anew, it has become larger. False: that is more than there is room for.
+  // Raises the charge to `bytes`, for a response that grew when it was re-encoded. Returns false if the
+  // increase leaves the budget exhausted. The charge is raised in either case.
   [[nodiscard]] inline bool raise_to(std::size_t bytes);
-  // The same of what a stream is about to write. False: there is no room, and it is charged as before.
+  // Raises the charge to `bytes`, for data that a stream is about to write. Returns false, and leaves the
+  // charge unchanged, if one stream may not hold that much.
   [[nodiscard]] inline bool raise_queued_to(std::size_t bytes);
 
  private:
@@ -65,18 +70,19 @@ class AnswerBudget : public std::enable_shared_from_this<AnswerBudget> {
  public:
   explicit AnswerBudget(std::size_t max_bytes) : max_bytes_(max_bytes) {}
 
-  // Of reads, streams and writes.
+  // Returns the total for reads, streams and writes.
   [[nodiscard]] std::size_t used_bytes() const { return used_bytes_.load(std::memory_order_relaxed); }
-  // No such call is begun.
+  // Returns true if a new write (or a new read, if `for_write` is false) must be refused.
   [[nodiscard]] bool is_used_up(bool for_write) const {
     return (for_write ? write_bytes_.load(std::memory_order_relaxed) : used_bytes()) >= max_bytes_;
   }
 
-  // Whatever is left: of what must go out.
+  // These two functions always succeed, even beyond the budget. They are for responses that must be sent.
   [[nodiscard]] AnswerCharge charge(std::size_t size_bytes) { return charge(size_bytes, false); }
   [[nodiscard]] AnswerCharge charge_write(std::size_t size_bytes) { return charge(size_bytes, true); }
 
-  // Of a read's answer. Nothing: there is no room. A quarter is kept for small ones.
+  // Charges the response to a read, or returns nullopt if it does not fit. The last quarter of the budget is
+  // reserved for small responses.
   [[nodiscard]] std::optional<AnswerCharge> charge_answer(std::size_t size_bytes) {
     auto charged = charge(size_bytes);
     const std::size_t limit = size_bytes <= kSmallAnswerBytes ? max_bytes_ : max_bytes_ - max_bytes_ / 4;
@@ -86,9 +92,9 @@ class AnswerBudget : public std::enable_shared_from_this<AnswerBudget> {
     return charged;
   }
 
-  // Of what joins `held_bytes` that wait in one stream. Nothing: there is no room. Nobody may hold more than
-  // a part of what is free: so the fuller it is, the sooner those are cut off who hold most, and something is
-  // left for the others.
+  // Charges a message for a stream that already holds `held_bytes`, or returns nullopt if it does not fit.
+  // Beyond a small guaranteed amount, a stream may hold only a sixteenth of the free budget. As the budget
+  // fills, the streams that hold the most are therefore cut off first, and memory remains for the others.
   [[nodiscard]] std::optional<AnswerCharge> charge_queued(std::size_t size_bytes, std::size_t held_bytes) {
     if (!may_be_held(held_bytes + size_bytes + kOverheadBytes)) {
       return std::nullopt;
@@ -98,9 +104,9 @@ class AnswerBudget : public std::enable_shared_from_this<AnswerBudget> {
 
  private:
   friend class AnswerCharge;
-  static constexpr std::size_t kOverheadBytes = 128;  // what keeps the bytes of one
+  static constexpr std::size_t kOverheadBytes = 128;  // Bookkeeping memory per response.
   static constexpr std::size_t kSmallAnswerBytes = 16UL * 1024;
-  static constexpr std::size_t kAlwaysHeldBytes = 20UL * 1024;  // one message of the largest
+  static constexpr std::size_t kAlwaysHeldBytes = 20UL * 1024;  // Enough for one message of the maximum size.
 
   [[nodiscard]] AnswerCharge charge(std::size_t size_bytes, bool is_write) {
     const std::size_t bytes = size_bytes + kOverheadBytes;
@@ -126,7 +132,7 @@ class AnswerBudget : public std::enable_shared_from_this<AnswerBudget> {
 
   const std::size_t max_bytes_;
   std::atomic<std::size_t> used_bytes_{0};
-  std::atomic<std::size_t> write_bytes_{0};  // of these
+  std::atomic<std::size_t> write_bytes_{0};  // The part of used_bytes_ that belongs to writes.
 };
 
 bool AnswerCharge::raise_to(std::size_t bytes) {
@@ -159,7 +165,8 @@ void AnswerCharge::give_back() {
   }
 }
 
-// As good as its bytes alone, which are then charged to nobody.
+// A serialized response with its charge. It converts implicitly to and from a plain string, which has no
+// charge.
 struct Answer {
   // NOLINTNEXTLINE(google-explicit-constructor)
   Answer(std::string the_bytes, AnswerCharge the_charge = {})

@@ -21,7 +21,7 @@ base::Error unauthenticated(std::string reason, std::string message) {
   return base::refused(base::Code::unauthenticated, std::move(reason), std::move(message));
 }
 
-// "Bearer TOKEN", the first word in any case.
+// Returns the token from "Bearer TOKEN". The scheme name is case-insensitive.
 std::optional<std::string_view> bearer(std::string_view authorization) {
   constexpr std::string_view kScheme = "bearer ";
   const bool begins =
@@ -32,14 +32,15 @@ std::optional<std::string_view> bearer(std::string_view authorization) {
   return begins ? std::optional(authorization.substr(kScheme.size())) : std::nullopt;
 }
 
-// One look for a session; the second, behind the barrier, only if the first did not know it.
+// Looks up a session and runs a query for it. If a stale read does not find the session, a second attempt
+// follows after a read barrier.
 struct SessionLook : std::enable_shared_from_this<SessionLook> {
   chat::SessionHash session;
   node::Deadline deadline;
   SessionQuery query;
   std::move_only_function<void(base::Error)> refuse;
 
-  // True: it is answered.
+  // Returns true if the query ran or an error was reported, and false if a second attempt is needed.
   bool look(Service::State& service, base::Result<chat::Reader*> reader, const node::AsOf& as_of,
             bool is_last) {
     if (!reader) {
@@ -74,10 +75,12 @@ std::shared_ptr<SessionLook> make_look(const chat::SessionHash& session, node::D
   return look;
 }
 
-// `permit`, if given, covers the first look only. Second looks share one read, which has its own limit.
+// `permit`, if not null, covers only the first attempt. Second attempts go through BarrierReads, which has
+// its own limit.
 void begin_look(Service::State& service, const std::shared_ptr<SessionLook>& look, bool stale,
                 const std::shared_ptr<ReadThrottle::Permit>& permit) {
-  // The query and `refuse` hold what keeps the state alive until one of them has been called.
+  // Capturing `service` by reference is safe. The lookup's two callbacks own the call or stream, which keeps
+  // the service's state alive.
   auto on_read = [&service, look, stale, permit](base::Result<chat::Reader*> reader,
                                                  const node::AsOf& as_of) {
     const bool has_reader = reader.has_value();
@@ -96,7 +99,8 @@ void begin_look(Service::State& service, const std::shared_ptr<SessionLook>& loo
                     std::move(on_read));
 }
 
-// A session that this node does not know (yet): rule 5.
+// Looks up a session that the local state does not contain. Only after a read barrier is it certain that the
+// session has ended, and is not just newer than the local state (rule 5).
 void look_up_writer(const CallBasePtr& call, const chat::SessionHash& session, WriterFound found) {
   call->service().barrier->read(call->deadline(),
                                 [call, session, found = std::move(found)](base::Result<chat::Reader*> reader,
@@ -123,7 +127,7 @@ void find_writer(const CallBasePtr& call, const chat::SessionHash& session, Writ
     call->service().use->used(session);
     return;
   }
-  // Known to this node without asking anyone?
+  // Try the local state first, which needs no round trip to the leader.
   call->node().read(node::ReadMode::stale, call->deadline(),
                     [call, session, found = std::move(found)](base::Result<chat::Reader*> reader,
                                                               const node::AsOf&) mutable {
@@ -141,6 +145,8 @@ void find_writer(const CallBasePtr& call, const chat::SessionHash& session, Writ
                     });
 }
 
+// Handles a write whose session has ended. A retry gets its stored result, and a new write is refused (rule
+// 5).
 void answer_from_memory(const CallBasePtr& call, chat::Reader& reader, const chat::Command& command,
                         WriteAnswer answer) {
   auto remembered = reader.remembered(command);
@@ -277,7 +283,8 @@ void write_as_session(const CallBasePtr& call, MakeCommand make, WriteAnswer ans
     return;
   }
   call->service().recent_callers.record(*session);
-  // Most writes: nothing is put aside for them.
+  // Fast path for a cached session, which covers most writes. It avoids allocating state for the callbacks
+  // below.
   if (const auto account = call->service().sessions.find(*session)) {
     write_command(call, make({*account, *session}), std::move(answer));
     call->service().use->used(*session);

@@ -7,9 +7,10 @@
 namespace parley::service {
 namespace {
 
-// All of a batch run in one snapshot, which must not be held for long.
+// Limits the size of a batch, because all its queries run in one read snapshot, which must not stay open for
+// long.
 constexpr std::size_t kMaxWaiting = 4'096;
-// Who waits for the next one is not told before that it is too late for it.
+// Limits the duration of a batch, because the deadlines of waiting reads are checked only when a batch ends.
 constexpr auto kLongestBatch = std::chrono::seconds(1);
 
 base::Error too_late() {
@@ -41,7 +42,7 @@ void BarrierReads::read(node::Deadline deadline, node::ReadCallback done) {
   }
 }
 
-// Whoever is in a hurry must not make a batch fail for all: its deadline is that of the most patient.
+// The batch uses the latest deadline among its reads, so that one short deadline cannot fail all of them.
 void BarrierReads::begin(std::vector<Waiting> batch) {
   const auto farthest = std::ranges::max_element(batch, {}, &Waiting::deadline)->deadline;
   const auto deadline = std::min(farthest, clock_() + kLongestBatch);
@@ -70,7 +71,8 @@ void BarrierReads::finish(std::vector<Waiting> batch, base::Result<chat::Reader*
   go_on(std::move(again), now);
 }
 
-// Begins the next batch, if anybody waits for one: with `again`, for whom this one was too short.
+// Fails the waiting reads whose deadlines have passed, and starts a batch with the rest. `next_batch`
+// initially holds the reads that still had time left when the previous batch timed out.
 void BarrierReads::go_on(std::vector<Waiting> again, node::Deadline now) {
   std::vector<Waiting> late;
   {

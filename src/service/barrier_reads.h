@@ -1,6 +1,9 @@
-// BarrierReads: linearizable reads that are made before something is refused, one in flight per node however
-// many ask (docs/api.md, Tokens). Those that come while one is in flight share the next, which begins after
-// they came. Private to service. Owned by: Service::State, shared with the read in flight. Any thread.
+// BarrierReads batches the linearizable reads that the service makes for callers who are not authenticated
+// yet, such as the check before an unknown token is refused (docs/api.md, "Tokens"). Only one such read is in
+// flight per node, however many callers there are. Callers that arrive meanwhile share the next read, which
+// starts after their arrival and is therefore linearizable for them too.
+//
+// Thread-safe. The read in flight keeps this object alive. Internal to src/service.
 #pragma once
 
 #include <chrono>
@@ -22,8 +25,9 @@ class BarrierReads : public std::enable_shared_from_this<BarrierReads> {
   explicit BarrierReads(node::ChatNode& node, Clock clock = std::chrono::steady_clock::now)
       : node_(node), clock_(std::move(clock)) {}
 
-  // As ChatNode::read, linearizable. RESOURCE_EXHAUSTED if too many wait already. Whose deadline passes is
-  // told so when the read ends that it waits for, a second late at most.
+  // Behaves like a linearizable ChatNode::read(). Fails with RESOURCE_EXHAUSTED if too many reads are
+  // waiting. An expired deadline is noticed only when the current batch ends, which can be up to a second
+  // late.
   void read(node::Deadline deadline, node::ReadCallback done);
 
  private:

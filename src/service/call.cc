@@ -23,7 +23,8 @@ google::protobuf::ArenaOptions arena_options(std::array<char, 2048>& first_block
   return options;
 }
 
-// The name of a text field whose bytes are no UTF-8; empty: the trouble is another one.
+// Returns the name of a top-level string field that contains invalid UTF-8, or an empty string if there is
+// none.
 std::string field_without_utf8(std::string_view bytes, const google::protobuf::Descriptor& type) {
   google::protobuf::UnknownFieldSet fields;
   if (!fields.ParseFromArray(bytes.data(), static_cast<int>(bytes.size()))) {
@@ -62,7 +63,8 @@ base::Result<void> parse(std::string_view bytes, google::protobuf::Message& into
     return std::unexpected(base::request_too_large(bytes.size()));
   }
   if (into.ParseFromArray(bytes.data(), static_cast<int>(bytes.size()))) {
-    // Freeing very many unknown fields takes milliseconds, and the call may end on the network thread.
+    // Discard unknown fields now. Freeing very many of them takes milliseconds, and the call may be destroyed
+    // on the network thread.
     constexpr std::size_t kLargeRequestBytes = 4'096;
     if (bytes.size() > kLargeRequestBytes) {
       into.DiscardUnknownFields();
@@ -79,7 +81,7 @@ base::Result<void> parse(std::string_view bytes, google::protobuf::Message& into
   return std::unexpected(std::move(error));
 }
 
-// The arena's first block needs no zeros.
+// first_block_ is left uninitialized on purpose, because the arena does not need zeroed memory.
 // NOLINTNEXTLINE(cppcoreguidelines-pro-type-member-init)
 CallBase::CallBase(std::shared_ptr<Service::State> state, const MethodInfo& method, CallContext context,
                    ReplyCallback done, std::size_t request_size_bytes)
@@ -156,7 +158,8 @@ node::CallToLeader CallBase::for_leader() {
           .may_have_happened = has_proposed_};
 }
 
-// Proposed or not, the leader may do it all again: by its request_id it is the same write.
+// Forwarding is safe even if this node has already proposed the command. The leader's attempt has the same
+// request id, so the write takes effect only once.
 void CallBase::hand_over() {
   node().call_leader(for_leader(), [self = shared_from_this()](base::Result<std::string> result) {
     self->post([self, result = std::move(result)]() mutable { self->answer(std::move(result)); });

@@ -1,5 +1,6 @@
-// Call: one unary request from its parsing to its answer. Private to service. Owned by: whoever carries it on
-// (shared between the callbacks of one call, which run one after the other). One thread at a time.
+// Call holds one unary call from parsing its request to sending its response. The callbacks of a call share
+// ownership of it. They may run on different threads, but one after the other, so Call needs no lock.
+// Internal to src/service.
 #pragma once
 
 #include <google/protobuf/arena.h>
@@ -25,20 +26,22 @@
 
 namespace parley::service {
 
-// The caller's deadline within the bounds of docs/api.md: 10 s from `now` where there is none, never more
-// than 60 s. One that has passed stays as it is.
+// Applies the limits of docs/api.md to the client's deadline. The default is 10 s after `now`, and the
+// maximum is 60 s after `now`. A deadline in the past is returned unchanged.
 [[nodiscard]] node::Deadline bounded_deadline(const std::optional<node::Deadline>& wanted,
                                               std::chrono::steady_clock::time_point now);
 [[nodiscard]] node::Deadline bounded_deadline(const std::optional<node::Deadline>& wanted);
 
-// Parses what a client sent. The error says what does not parse: too large, no protobuf, no UTF-8.
+// Parses a client's request. Fails if the request is too large, is not valid protobuf or contains invalid
+// UTF-8.
 [[nodiscard]] base::Result<void> parse(std::string_view bytes, google::protobuf::Message& into);
 
+// The part of Call that does not depend on the request and response types.
 class CallBase : public std::enable_shared_from_this<CallBase> {
  public:
   CallBase(std::shared_ptr<Service::State> state, const MethodInfo& method, CallContext context,
            ReplyCallback done, std::size_t request_size_bytes);
-  // Answers what nobody has answered: of a write, that its outcome is unknown.
+  // Fails the call if it has no response yet. For a write, the error says that the outcome is unknown.
   virtual ~CallBase();
   CallBase(const CallBase&) = delete;
   CallBase& operator=(const CallBase&) = delete;
@@ -50,38 +53,41 @@ class CallBase : public std::enable_shared_from_this<CallBase> {
   [[nodiscard]] bool is_operator() const { return context_.is_operator; }
   [[nodiscard]] bool is_forwarded() const { return context_.is_forwarded; }
   [[nodiscard]] chat::Origin origin() const { return origin_of(context_.address, context_.user_agent); }
-  // This call, for the leader to answer.
+  // Returns this call in the form in which it is forwarded to the leader.
   [[nodiscard]] node::CallToLeader for_leader();
 
-  // Where the error says that this node's state cannot be used, the whole call goes to the leader instead
-  // (rule 16): nothing may be done with it afterwards in either case.
+  // Ends the call with `error`. If the error means that this node's state is unusable, the call is instead
+  // forwarded to the leader where possible (rule 16). In both cases, the handler must not use the call
+  // afterwards.
   void fail(base::Error error);
 
-  // The error of a verdict other than done, in the words of this request.
+  // Returns the error for a command whose verdict is not `done`, with a message that fits this request.
   [[nodiscard]] virtual base::Error refusal(const chat::CommandResult& result) const = 0;
 
-  // What a later attempt of this call, at whichever node, has to have in common with this one.
+  // Records the request id that this node generated for the call. If the call is forwarded, it carries the
+  // same id, so that the write cannot take effect twice.
   void note_request_id(const base::RequestId& id) { request_id_ = id; }
-  // From here on it may have happened.
+  // Records that a command has been proposed, so the write may take effect even if the call fails.
   void note_proposed() { has_proposed_ = true; }
 
-  // Runs `task` where the caller wants answers to be put together.
+  // Runs `task` on the call's executor, or immediately if the call has no executor.
   void post(std::move_only_function<void()> task);
 
  protected:
   void reply(const google::protobuf::Message& response);
   [[nodiscard]] google::protobuf::Arena& arena() { return arena_; }
-  // The request again, with this request_id if it has none; whether it has one now.
+  // The request, serialized again for forwarding. `has_request_id` is true if the write is safe to repeat.
   struct Again {
     std::string bytes;
     bool has_request_id = false;
   };
+  // Serializes the request, after setting its request id to `request_id` if the client sent none.
   [[nodiscard]] virtual Again encode_again(const std::optional<base::RequestId>& request_id) = 0;
 
  private:
   void hand_over();
-  // With what it is charged, until it is written. A read without room for it was not done; a write was, and
-  // is answered in any case.
+  // Charges the response to the response budget. A read whose response does not fit fails with OVERLOADED.
+  // The response to a write is always kept, because the write has already taken effect.
   [[nodiscard]] base::Result<Answer> charge(base::Result<std::string> result) const;
 
   std::shared_ptr<Service::State> state_;
@@ -90,13 +96,13 @@ class CallBase : public std::enable_shared_from_this<CallBase> {
   ReplyCallback done_;
   node::Deadline deadline_;
   const std::chrono::steady_clock::time_point began_at_ = std::chrono::steady_clock::now();
-  // Answers `result`, and no longer counts as under way.
+  // Passes `result` to the client's callback, and removes the call from the in-flight counts.
   void answer(base::Result<std::string> result);
 
   std::size_t request_size_bytes_;
   std::optional<base::RequestId> request_id_;
   bool has_proposed_ = false;
-  alignas(std::max_align_t) std::array<char, 2048> first_block_;  // as the arena wants it
+  alignas(std::max_align_t) std::array<char, 2048> first_block_;  // The arena requires this alignment.
   google::protobuf::Arena arena_;
 };
 
@@ -107,8 +113,9 @@ class Call : public CallBase {
 
   Request& request() { return *request_; }
   Response& response() { return *response_; }
+  // Ends the call by sending response().
   void succeed() { reply(*response_); }
-  // Of a read.
+  // Ends a read by sending response(), with `as_of` as the position and age of its data.
   void succeed(const node::AsOf& as_of) {
     convert(as_of, *response_->mutable_as_of());
     succeed();
@@ -139,8 +146,10 @@ class Call : public CallBase {
       has_request_id = std::ranges::none_of(request_->messages(),
                                             [](const auto& message) { return message.request_id().empty(); });
     }
-    has_request_id = has_request_id || std::is_same_v<Request, v1::WriteFileRequest>;  // as good as one
-    // What this node has not looked at, it does not pass on: so it is never larger than what came.
+    // WriteFile has no request id, but is safe to repeat without one.
+    has_request_id = has_request_id || std::is_same_v<Request, v1::WriteFileRequest>;
+    // Drop unknown fields, which this node has not validated, so that the forwarded request is not larger
+    // than the original.
     request_->DiscardUnknownFields();
     return {request_->SerializeAsString(), has_request_id};
   }

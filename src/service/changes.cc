@@ -1,4 +1,4 @@
-// GetMessage, EditMessage, RetractMessage, React, PinMessage.
+// The handlers for a single existing message: GetMessage, EditMessage, RetractMessage, React and PinMessage.
 #include "chat/folding.h"
 #include "service/convert.h"
 #include "service/fields.h"

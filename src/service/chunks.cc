@@ -1,4 +1,4 @@
-// WriteFile, ReadFile, VerifyFiles: where the state and the blobs meet.
+// The handlers of WriteFile, ReadFile and VerifyFiles, which use both the state and the blob store.
 #include <algorithm>
 #include <vector>
 
@@ -12,7 +12,7 @@ namespace parley::service {
 namespace {
 
 constexpr std::chrono::milliseconds kSurveyTime{1'500};
-constexpr std::size_t kMaxLostFiles = 1'000;  // in one answer
+constexpr std::size_t kMaxLostFiles = 1'000;  // Per VerifyFiles response.
 
 using WriteFileCall = CallPtr<v1::WriteFileRequest, v1::WriteFileResponse>;
 using VerifyFilesCall = CallPtr<v1::VerifyFilesRequest, v1::VerifyFilesResponse>;
@@ -21,12 +21,14 @@ chat::ChunkNumber chunk_of(const auto& request) {
   return request.preview() ? chat::ChunkNumber() : chat::chunk_at(request.offset_bytes());
 }
 
-// So that the caller hears why.
+// Returns a deadline slightly before the call's own. If a blob operation times out, its specific error then
+// still reaches the client.
 node::Deadline before_deadline(const CallBase& call) {
   const auto now = std::chrono::steady_clock::now();
   return now + (call.deadline() - now) * 9 / 10;
 }
 
+// Writes the chunk's hash to the log. `is_stored` says whether a majority of the voters has the blob yet.
 void note_chunk(const WriteFileCall& call, const base::BlobHash& hash, bool is_stored, WriteAnswer then) {
   const auto make = [call, hash, is_stored](const chat::Authority& authority) {
     const auto& request = call->request();
@@ -40,6 +42,8 @@ void note_chunk(const WriteFileCall& call, const base::BlobHash& hash, bool is_s
   write_as_session(call, make, std::move(then));
 }
 
+// Replicates the blob to a majority of the voters, and records that in the log. If the voters have changed in
+// the meantime, repeats both steps before acknowledging the upload (rule 20).
 void store_chunk(const WriteFileCall& call, const blobs::Blob& blob) {
   auto on_noted = [call, blob,
                    voters = node::voters_of(call->node().status())](const chat::CommandResult& result) {
@@ -58,13 +62,14 @@ void store_chunk(const WriteFileCall& call, const blobs::Blob& blob) {
       });
 }
 
-// Rule 20: named, stored, noted as stored.
+// Uploads a chunk in the three steps of rule 20: record its hash in the log, store its blob on a majority of
+// the voters, and record in the log that it is stored.
 void write_chunk(const WriteFileCall& call) {
   const blobs::Blob blob = blobs::make_blob(call->request().data());
   note_chunk(call, blob.hash, false, [call, blob](const chat::CommandResult&) { store_chunk(call, blob); });
 }
 
-// Answers the call, after adding the files that contain a chunk which some node has searched for in vain.
+// Completes the call, after listing the files that contain a chunk which some node could not find anywhere.
 void name_lost_files(const VerifyFilesCall& call, const blobs::Reports& reports) {
   std::vector<base::BlobHash> lost;
   for (const auto& [id, report] : reports) {

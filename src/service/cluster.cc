@@ -1,4 +1,5 @@
-// The cluster as any account may see it, and whoever may open the admin socket.
+// The handlers of GetStatus, WatchStatus and Backup. Any logged-in account and the operator may read the
+// status. Only the operator may take a backup.
 #include <chrono>
 #include <memory>
 #include <string>
@@ -40,7 +41,7 @@ class BackupStream final : public node::BackupSink {
   std::shared_ptr<Stream> stream_;
 };
 
-// Ends a stream when its session ends; shows no events.
+// Ends a status stream when its session ends. It subscribes like a watch, but discards all events.
 class SessionGuard : public node::WatchSink {
  public:
   SessionGuard(std::weak_ptr<Stream> stream, const chat::SessionHash& session)

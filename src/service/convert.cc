@@ -72,7 +72,8 @@ void put_details(const chat::MessageDetails& details, chat::AccountId viewer, v1
   }
 }
 
-// An event is shared by members who may read from different places on.
+// Returns true if the message quotes one that lies before the part of the room's history that `viewer` may
+// read. All members share the event, so the quote has to be hidden per viewer.
 bool hides_quote(const chat::Event& event, const chat::Message& message, chat::AccountId viewer) {
   return event.room && message.details && !message.details->reply_to.id.is_none() &&
          message.details->reply_to.id <= find_listener(event.room, viewer)->reads_after;
@@ -222,8 +223,8 @@ bool has_personal_view(const chat::Event& event, chat::AccountId viewer) {
   return changed != nullptr && is_personal_message(event, changed->message, viewer);
 }
 
-// Whatever depends on `viewer` here must also be in has_personal_view(), or viewers would get each other's
-// view.
+// Every dependency on `viewer` in this function must be mirrored in has_personal_view(). Otherwise the event
+// view cache would send one viewer's version to other viewers.
 void convert(const chat::Event& event, chat::AccountId viewer, v1::WatchResponse& out) {
   out.set_position(event.position.value());
   if (viewer == event.author) {
@@ -260,7 +261,7 @@ void convert(const chat::Event& event, chat::AccountId viewer, v1::WatchResponse
         } else if constexpr (std::is_same_v<What, chat::ProfileChanged>) {
           convert(what.profile, false, *out.mutable_profile_changed());
         } else {
-          static_assert(std::is_same_v<What, chat::SessionsEnded>);  // ends watches, shown to nobody
+          static_assert(std::is_same_v<What, chat::SessionsEnded>);  // Ends watches, and is never sent.
         }
       },
       event.what);

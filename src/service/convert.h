@@ -1,4 +1,5 @@
-// The words of chat and node as messages of the public API. Private to service. Owned by: nobody. Any thread.
+// Converts the types of src/chat and src/node into the protobuf messages of the public API. Internal to
+// src/service.
 #pragma once
 
 #include <cstdint>
@@ -14,7 +15,7 @@ namespace parley::service {
 
 void set_time(google::protobuf::Timestamp& out, std::int64_t unix_ms);
 void convert(const chat::Account& account, v1::Account& out);
-// As `viewer` sees it: request_id is its author's alone.
+// Converts the message as `viewer` sees it. Only the sender sees the request id.
 void convert(const chat::Message& message, chat::AccountId viewer, v1::Message& out);
 void convert(const chat::File& file, v1::File& out);
 void convert(const chat::ConversationRow& row, chat::AccountId viewer, v1::Conversation& out);
@@ -25,8 +26,10 @@ void convert(const chat::RoomView& view, v1::Room& out);
 void convert(const node::AsOf& as_of, v1::AsOf& out);
 void convert(const base::Error& error, v1::ErrorInfo& out);
 void convert(const chat::Event& event, chat::AccountId viewer, v1::WatchResponse& out);
-// Returns false if `viewer` sees `event` exactly as every other such viewer does.
+// Returns true if convert() gives `viewer` an individual version of `event`. All other viewers get identical
+// responses.
 [[nodiscard]] bool has_personal_view(const chat::Event& event, chat::AccountId viewer);
-void convert(const node::NodeStatus& status, v1::GetStatusResponse& out);  // all but `version`
+// Sets every field except `version`.
+void convert(const node::NodeStatus& status, v1::GetStatusResponse& out);
 
 }  // namespace parley::service

@@ -1,4 +1,4 @@
-// base::Error as the bytes that clients get. Owned by: nobody. Any thread.
+// Converts between base::Error and the serialized error details that clients receive.
 #pragma once
 
 #include <optional>
@@ -9,14 +9,15 @@
 
 namespace parley::service {
 
-// An encoded parley.v1.ErrorInfo.
+// Returns a serialized parley.v1.ErrorInfo.
 [[nodiscard]] std::string encode_error_info(const base::Error& error);
 
-// An encoded google.rpc.Status with the ErrorInfo in its details: the value of gRPC's trailer
-// `grpc-status-details-bin`.
+// Returns a serialized google.rpc.Status with the ErrorInfo in its details. This is the value of gRPC's
+// `grpc-status-details-bin` trailer.
 [[nodiscard]] std::string encode_status_details(const base::Error& error);
 
-// Foreign bytes, as encode_status_details makes them. Nothing: they hold no ErrorInfo.
+// The inverse of encode_status_details(), for untrusted bytes. Returns nullopt if they contain no valid
+// ErrorInfo.
 [[nodiscard]] std::optional<base::Error> decode_status_details(std::string_view bytes);
 
 }  // namespace parley::service

@@ -1,5 +1,6 @@
-// EventViews serializes an event once for all watchers that get the same bytes. Each event goes to all its
-// watchers, ordered by account, before the next, so one shared and one personal view are cached. Thread-safe.
+// EventViewCache serializes an event once for all watchers that receive the same bytes. The node delivers
+// each event to all its watchers, in account order, before it delivers the next event. It is therefore enough
+// to cache the latest common view and the latest personal view. Thread-safe.
 #pragma once
 
 #include <mutex>

@@ -1,5 +1,4 @@
-// Small things that every handler needs: the refusals of fields, and commands with their digests. Private to
-// service. Owned by: nobody. Any thread.
+// Helpers that all handlers use to validate request fields and to build commands. Internal to src/service.
 #pragma once
 
 #include <cstdint>
@@ -18,6 +17,7 @@
 
 namespace parley::service {
 
+// Returns the error of the first result that has one, or nullopt if all succeeded.
 [[nodiscard]] std::optional<base::Error> first_error(const auto&... results) {
   std::optional<base::Error> error;
   const auto look = [&error](const auto& result) {
@@ -29,7 +29,7 @@ namespace parley::service {
   return error;
 }
 
-// True: one of the results is an error, and the call has ended with the first such.
+// If any of `results` is an error, fails the call with the first error and returns true.
 [[nodiscard]] bool refused_any(CallBase& call, const auto&... results) {
   if ((results.has_value() && ...)) {
     return false;
@@ -38,13 +38,14 @@ namespace parley::service {
   return true;
 }
 
-// Of a field that may be absent.
+// Converts an optional protobuf field, given as its has_...() flag and its value, to std::optional.
 template <class T>
 [[nodiscard]] std::optional<T> given(bool is_there, T value) {
   return is_there ? std::optional(std::move(value)) : std::nullopt;
 }
 
-// A command with the digest of its content.
+// Returns `command` with its content digest set. The digest detects a request id that is reused for other
+// content.
 template <class Command>
 [[nodiscard]] chat::Command sealed(Command command) {
   chat::Command result(std::move(command));
@@ -52,7 +53,8 @@ template <class Command>
   return result;
 }
 
-// Ids are positions: what lies beyond is none of anything. 0 is for the caller to judge.
+// Rejects an id above 2^63 - 1. Ids are log positions, which never get that large. Zero passes this check, so
+// the caller must decide whether zero is valid.
 [[nodiscard]] inline base::Result<void> check_id(std::string_view field, std::uint64_t id) {
   if (id <= static_cast<std::uint64_t>(std::numeric_limits<std::int64_t>::max())) {
     return {};
@@ -64,6 +66,7 @@ template <class Command>
   return std::unexpected(std::move(error));
 }
 
+// Validates a reference to an account, which consists of its name and optionally its id.
 [[nodiscard]] inline base::Result<chat::Whom> check_whom(const std::string& name, std::uint64_t account_id) {
   auto folded = chat::check_name(name);
   if (const auto id = check_id("account_id", account_id); !folded || !id) {
@@ -72,7 +75,7 @@ template <class Command>
   return chat::Whom{*std::move(folded), chat::AccountId(account_id)};
 }
 
-// `allowed` ends the sentence "… must be".
+// Returns an INVALID_VALUE error with the message "<field> must be <allowed>", unless `is_valid` is true.
 [[nodiscard]] inline base::Result<void> check_that(bool holds, const std::string& field,
                                                    std::string_view allowed) {
   if (holds) {
@@ -85,7 +88,7 @@ template <class Command>
   return std::unexpected(std::move(error));
 }
 
-// Refuses what chat would silently cut down to its maximum.
+// Rejects a page size that is out of range. The queries in src/chat would silently reduce it to the maximum.
 [[nodiscard]] inline base::Result<void> check_page_size(std::int32_t page_size) {
   if (page_size >= 0 && page_size <= base::kMaxPageSize) {
     return {};

@@ -1,6 +1,7 @@
-// Links to files, for browsers, which send no token when they open one. A link's ticket is the caller's
-// token, sealed for one file and an hour: it ends with the session, and nothing on a node's disk is enough to
-// make one. Owned by: nobody. Any thread.
+// Creates and checks download links. A browser sends no Authorization header when it opens a link, so the
+// link carries a ticket instead. The ticket is the caller's token, encrypted and valid for one file and one
+// hour. It stops working when the session ends. Nodes store only hashes of tokens, so the data on a node's
+// disk is not enough to forge a ticket.
 #pragma once
 
 #include <cstdint>
@@ -12,10 +13,11 @@
 
 namespace parley::service {
 
-// "files/ID/NAME?ticket=…"
+// Returns a relative URL of the form "files/ID/NAME?ticket=…".
 [[nodiscard]] std::string link_to(const chat::File& file, const std::string& authorization,
                                   const chat::TokenKey& key, std::int64_t now_unix_ms);
-// The authorization. Nothing: expired, of another file, or no ticket at all.
+// Returns the Authorization header value in the ticket. Returns nullopt if the ticket is malformed, has
+// expired or was issued for another file.
 [[nodiscard]] std::optional<std::string> open_ticket(std::string_view ticket, chat::FileId file,
                                                      const chat::TokenKey& key, std::int64_t now_unix_ms);
 

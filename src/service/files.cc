@@ -1,4 +1,5 @@
-// What the state knows of files; their bytes are in chunks.cc.
+// The handlers that create, list and delete files, manage file limits and set pictures. They use only the
+// state. The handlers that transfer a file's bytes are in upload_download_handlers.cc.
 #include "chat/folding.h"
 #include "service/fields.h"
 #include "service/file_links.h"

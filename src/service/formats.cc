@@ -8,7 +8,8 @@
 namespace parley::service {
 namespace {
 
-// Once the state has it, all members knew it: also one that is away now, perhaps for good.
+// If the state is already in this format, all members have supported it. That includes members that are
+// unreachable now and may never return.
 bool may_use(const CallBase& call, chat::StateFormat format) {
   return call.service().format >= format ||
          call.node().status().newest_common_command >= chat::newest_command_of(format);
@@ -56,7 +57,7 @@ void write_formatted(const CallBasePtr& call, const std::string& request_id, cha
         command);
     return std::move(command);
   };
-  if (call->service().format >= format) {  // most writes: nothing is put aside for them
+  if (call->service().format >= format) {  // Fast path for most writes, which avoids another closure.
     write_as_session(call, std::move(make), std::move(answer));
     return;
   }

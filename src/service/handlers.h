@@ -1,5 +1,6 @@
-// The handlers of the API's methods, one file a subject. Each is given a parsed request and ends its call,
-// sooner or later. Private to service. Owned by: nobody. Any thread.
+// Declares the handler of each API method, grouped by the file in the handlers folder that defines it. A
+// handler receives a parsed request, and must eventually end its call or stream. Handlers run on any thread.
+// Internal to src/service.
 #pragma once
 
 #include <memory>
@@ -11,55 +12,56 @@
 
 namespace parley::service {
 
-// accounts.cc
+// Defined in account_handlers.cc.
 void create_account(const CallPtr<v1::CreateAccountRequest, v1::CreateAccountResponse>& call);
 void delete_account(const CallPtr<v1::DeleteAccountRequest, v1::DeleteAccountResponse>& call);
 void get_account(const CallPtr<v1::GetAccountRequest, v1::GetAccountResponse>& call);
 void list_accounts(const CallPtr<v1::ListAccountsRequest, v1::ListAccountsResponse>& call);
-// sessions.cc
+// Defined in session_handlers.cc.
 void log_in(const CallPtr<v1::LogInRequest, v1::LogInResponse>& call);
 void log_out(const CallPtr<v1::LogOutRequest, v1::LogOutResponse>& call);
 void change_password(const CallPtr<v1::ChangePasswordRequest, v1::ChangePasswordResponse>& call);
 void list_sessions(const CallPtr<v1::ListSessionsRequest, v1::ListSessionsResponse>& call);
 void end_sessions(const CallPtr<v1::EndSessionsRequest, v1::EndSessionsResponse>& call);
-// admins.cc
+// Defined in admin_handlers.cc.
 void get_registration(const CallPtr<v1::GetRegistrationRequest, v1::GetRegistrationResponse>& call);
 void set_registration(const CallPtr<v1::SetRegistrationRequest, v1::SetRegistrationResponse>& call);
 void list_people(const CallPtr<v1::ListPeopleRequest, v1::ListPeopleResponse>& call);
 void set_standing(const CallPtr<v1::SetStandingRequest, v1::SetStandingResponse>& call);
 void list_audit_log(const CallPtr<v1::ListAuditLogRequest, v1::ListAuditLogResponse>& call);
-// links.cc
+// Defined in link_handlers.cc.
 void create_invitation(const CallPtr<v1::CreateInvitationRequest, v1::CreateInvitationResponse>& call);
 void create_reset_link(const CallPtr<v1::CreateResetLinkRequest, v1::CreateResetLinkResponse>& call);
 void get_link(const CallPtr<v1::GetLinkRequest, v1::GetLinkResponse>& call);
 void list_links(const CallPtr<v1::ListLinksRequest, v1::ListLinksResponse>& call);
 void revoke_link(const CallPtr<v1::RevokeLinkRequest, v1::RevokeLinkResponse>& call);
 void reset_password(const CallPtr<v1::ResetPasswordRequest, v1::ResetPasswordResponse>& call);
-// messages.cc
+// Defined in message_handlers.cc.
 void send_message(const CallPtr<v1::SendMessageRequest, v1::SendMessageResponse>& call);
-// Without request key and authority. `prefix` stands before the field that an error names.
+// Validates `request` and returns its command, without the request key and the principal. `prefix` is put
+// before the field name in an error.
 [[nodiscard]] base::Result<chat::SendMessage> check_send(const v1::SendMessageRequest& request,
                                                          const std::string& prefix);
-// send_many.cc
+// Defined in batch_send_handler.cc.
 void send_messages(const CallPtr<v1::SendMessagesRequest, v1::SendMessagesResponse>& call);
-// messages.cc
+// Defined in message_handlers.cc.
 void list_messages(const CallPtr<v1::ListMessagesRequest, v1::ListMessagesResponse>& call);
 void list_conversations(const CallPtr<v1::ListConversationsRequest, v1::ListConversationsResponse>& call);
 void mark_read(const CallPtr<v1::MarkReadRequest, v1::MarkReadResponse>& call);
 void delete_messages(const CallPtr<v1::DeleteMessagesRequest, v1::DeleteMessagesResponse>& call);
 void get_unread_counts(const CallPtr<v1::GetUnreadCountsRequest, v1::GetUnreadCountsResponse>& call);
 void search_messages(const CallPtr<v1::SearchMessagesRequest, v1::SearchMessagesResponse>& call);
-// changes.cc
+// Defined in edit_reaction_pin_handlers.cc.
 void get_message(const CallPtr<v1::GetMessageRequest, v1::GetMessageResponse>& call);
 void edit_message(const CallPtr<v1::EditMessageRequest, v1::EditMessageResponse>& call);
 void retract_message(const CallPtr<v1::RetractMessageRequest, v1::RetractMessageResponse>& call);
 void react(const CallPtr<v1::ReactRequest, v1::ReactResponse>& call);
 void pin_message(const CallPtr<v1::PinMessageRequest, v1::PinMessageResponse>& call);
-// people.cc
+// Defined in profile_handlers.cc.
 void set_profile(const CallPtr<v1::SetProfileRequest, v1::SetProfileResponse>& call);
 void get_profiles(const CallPtr<v1::GetProfilesRequest, v1::GetProfilesResponse>& call);
 void find_people(const CallPtr<v1::FindPeopleRequest, v1::FindPeopleResponse>& call);
-// rooms.cc
+// Defined in room_handlers.cc.
 void create_room(const CallPtr<v1::CreateRoomRequest, v1::CreateRoomResponse>& call);
 void update_room(const CallPtr<v1::UpdateRoomRequest, v1::UpdateRoomResponse>& call);
 void get_room(const CallPtr<v1::GetRoomRequest, v1::GetRoomResponse>& call);
@@ -70,7 +72,7 @@ void change_members(const CallPtr<v1::ChangeMembersRequest, v1::ChangeMembersRes
 void list_members(const CallPtr<v1::ListMembersRequest, v1::ListMembersResponse>& call);
 void mark_room_read(const CallPtr<v1::MarkRoomReadRequest, v1::MarkRoomReadResponse>& call);
 void mute_room(const CallPtr<v1::MuteRoomRequest, v1::MuteRoomResponse>& call);
-// files.cc
+// Defined in file_metadata_handlers.cc.
 void create_file(const CallPtr<v1::CreateFileRequest, v1::CreateFileResponse>& call);
 void get_file(const CallPtr<v1::GetFileRequest, v1::GetFileResponse>& call);
 void delete_file(const CallPtr<v1::DeleteFileRequest, v1::DeleteFileResponse>& call);
@@ -82,17 +84,17 @@ void list_file_usage(const CallPtr<v1::ListFileUsageRequest, v1::ListFileUsageRe
 void list_account_files(const CallPtr<v1::ListAccountFilesRequest, v1::ListAccountFilesResponse>& call);
 void delete_account_files(const CallPtr<v1::DeleteAccountFilesRequest, v1::DeleteAccountFilesResponse>& call);
 void set_picture(const CallPtr<v1::SetPictureRequest, v1::SetPictureResponse>& call);
-// chunks.cc
+// Defined in upload_download_handlers.cc.
 void write_file(const CallPtr<v1::WriteFileRequest, v1::WriteFileResponse>& call);
 void read_file(const CallPtr<v1::ReadFileRequest, v1::ReadFileResponse>& call);
 void verify_files(const CallPtr<v1::VerifyFilesRequest, v1::VerifyFilesResponse>& call);
-// watch.cc
+// Defined in watch_handler.cc.
 void watch(const std::shared_ptr<Stream>& stream, const v1::WatchRequest& request);
-// cluster.cc
+// Defined in status_and_backup_handlers.cc.
 void get_status(const CallPtr<v1::GetStatusRequest, v1::GetStatusResponse>& call);
 void watch_status(const std::shared_ptr<Stream>& stream, const v1::WatchStatusRequest& request);
 void backup(const std::shared_ptr<Stream>& stream, const v1::BackupRequest& request);
-// orders.cc
+// Defined in admin_operation_handlers.cc.
 void add_node(const CallPtr<v1::AddNodeRequest, v1::AddNodeResponse>& call);
 void remove_node(const CallPtr<v1::RemoveNodeRequest, v1::RemoveNodeResponse>& call);
 void replace_node(const CallPtr<v1::ReplaceNodeRequest, v1::ReplaceNodeResponse>& call);

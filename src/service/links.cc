@@ -1,4 +1,5 @@
-// CreateInvitation, CreateResetLink, GetLink, ListLinks, RevokeLink, ResetPassword.
+// The handlers for invitation links and password reset links: CreateInvitation, CreateResetLink, GetLink,
+// ListLinks, RevokeLink and ResetPassword.
 #include <sodium.h>
 
 #include "base/hex.h"
@@ -22,6 +23,7 @@ void put_link(const chat::Link& link, v1::Link& out) {
   out.set_uses_left(link.uses_left);
 }
 
+// Generates the link's secret code and returns it to the caller. The log stores only the code's hash.
 void make_link(const auto& call, chat::MakeLink link) {
   std::string secret(kLinkCodeBytes, '\0');
   randombytes_buf(secret.data(), secret.size());
@@ -105,7 +107,8 @@ void reset_password(const CallPtr<v1::ResetPasswordRequest, v1::ResetPasswordRes
   if (refused_any(*call, password, request_id)) {
     return;
   }
-  // Only a state that has the format has links.
+  // No state format check is needed. A state in an older format has no links, so the precheck refuses the
+  // command.
   const chat::ResetPassword command{
       {.id = *request_id}, call->origin(), chat::hash_of_code(call->request().code())};
   if_admitted(call, command, false, [call, command] {

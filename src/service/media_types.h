@@ -1,4 +1,4 @@
-// The types of files. Private to service. Owned by: nobody. Any thread.
+// Determines the media type (MIME type) of an uploaded file. Internal to src/service.
 #pragma once
 
 #include <string>
@@ -6,8 +6,8 @@
 
 namespace parley::service {
 
-// "image/png": what the sender says, in lower case and without parameters; where that is no type, by the
-// name's ending.
+// Returns `declared_type` in lower case and without parameters, such as "image/png". If that is not a valid
+// media type, derives the type from the extension of the file's `name`.
 [[nodiscard]] std::string media_type_of(std::string_view said, std::string_view name);
 
 }  // namespace parley::service

@@ -1,4 +1,5 @@
-// SendMessage, ListMessages, ListConversations, MarkRead, DeleteMessages, GetUnreadCounts, SearchMessages.
+// The handlers of SendMessage, ListMessages, ListConversations, MarkRead, DeleteMessages, GetUnreadCounts and
+// SearchMessages.
 #include <algorithm>
 #include <memory>
 #include <span>
@@ -24,7 +25,7 @@ std::span<const std::uint64_t> span_of(const google::protobuf::RepeatedField<std
   return {ids.data(), static_cast<std::size_t>(ids.size())};
 }
 
-// MarkRead and DeleteMessages: the same but for the command.
+// Implements both MarkRead and DeleteMessages, which differ only in their command type.
 template <class Command, class Request, class Response>
 void write_set(const CallPtr<Request, Response>& call) {
   auto ids = chat::check_message_ids(span_of(call->request().message_ids()));
@@ -46,6 +47,7 @@ void write_set(const CallPtr<Request, Response>& call) {
       });
 }
 
+// Validates the attached file ids and the body. The body may be empty only if the message has files.
 base::Result<void> check_content(const v1::SendMessageRequest& request, const std::string& prefix) {
   if (const auto& ids = request.file_ids(); !ids.empty()) {
     const auto is_good = [&ids](std::uint64_t id) {
@@ -194,7 +196,8 @@ void search_messages(const CallPtr<v1::SearchMessagesRequest, v1::SearchMessages
   if (refused_any(*call, query, check_page_size(call->request().page_size()), session)) {
     return;
   }
-  // After the barrier, what was acknowledged is committed here.
+  // The search runs after a linearizable read, which ensures that every acknowledged message has been
+  // committed to this node's state.
   read_as_session(
       call, false,
       [call, query, session](chat::Reader&, const chat::SessionInfo& caller, const node::AsOf& as_of) {

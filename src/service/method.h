@@ -1,5 +1,5 @@
-// The methods of the API as data: their names, whether they stream, whether they write.
-// Owned by: nobody, constants. Any thread.
+// Describes the methods of the API: their names, whether they stream, and whether they write. The table
+// itself is in service.cc.
 #pragma once
 
 #include <cstddef>
@@ -15,23 +15,28 @@ namespace parley::service {
 enum class MethodKind : std::uint8_t { unary, server_stream };
 
 struct MethodInfo {
-  std::string_view service;  // "parley.v1.MessageService"
-  std::string_view name;     // "SendMessage"
+  std::string_view service;  // For example "parley.v1.MessageService".
+  std::string_view name;     // For example "SendMessage".
   MethodKind kind = MethodKind::unary;
-  bool is_write = false;      // an error without further word may mean that it was done
-  bool stays_here = false;    // it is about the node that was called: no other answers it
-  bool is_order = false;      // an operator's, who needs no token and comes over the admin socket alone
-  bool is_of_access = false;  // about accounts: where it came from matters
+  // A write may have taken effect despite an error, unless the error says that it was refused.
+  bool is_write = false;
+  // Only the node that was called can serve this method, so the call is never forwarded.
+  bool stays_here = false;
+  // The method is accepted only on the admin socket, where the operator needs no token.
+  bool is_order = false;
+  // The method concerns accounts or their administration, so the origin of a call matters: whether it came
+  // over the admin socket and, for a write, the client's address and user agent.
+  bool is_of_access = false;
 };
 
-// Its place in methods(), counted from 1.
+// A method's index in methods(), counted from 1.
 using MethodId = base::StrongId<struct MethodIdTag, std::uint32_t>;
 
-// Every method of api.proto, in its order.
+// Returns all methods, in the order of api.proto.
 [[nodiscard]] std::span<const MethodInfo> methods();
 [[nodiscard]] const MethodInfo& info(MethodId method);
 
-// Nothing: there is no such method.
+// Returns nullopt if there is no such method.
 [[nodiscard]] std::optional<MethodId> find_method(std::string_view service, std::string_view name);
 
 }  // namespace parley::service

@@ -10,10 +10,11 @@
 namespace parley::service {
 namespace {
 
-constexpr std::size_t kLongestCommonBytes =
-    20;                                    // and matching longer ones would hold up the network's thread
-constexpr double kCommonBits = 14;         // within about 16,000 guesses
-constexpr double kCommonBitsOfPhrase = 8;  // of three parts and more, which lists seldom have
+// Longer passwords are assumed not to be common. Checking them would also stall the network thread.
+constexpr std::size_t kLongestCommonBytes = 20;
+constexpr double kCommonBits = 14;  // Corresponds to about 16,000 guesses.
+// A password of three or more parts needs less entropy, because password lists rarely contain such phrases.
+constexpr double kCommonBitsOfPhrase = 8;
 
 bool is_common(const std::string& password) {
   if (password.size() > kLongestCommonBytes || password.contains('\0')) {

@@ -14,9 +14,10 @@ namespace {
 using base::Code;
 using node::OrderRefusal;
 
+// The node that an admin operation is about.
 struct Ordered {
-  std::uint32_t id = 0;  // 0: whoever is best
-  std::string address;   // of a node to be added
+  std::uint32_t id = 0;  // Zero if the operation names no node, as in a transfer to the best candidate.
+  std::string address;   // Set only for a node that is being added.
 };
 
 Ordered ordered(const node::ClusterOrder& order) {
@@ -33,7 +34,7 @@ Ordered ordered(const node::ClusterOrder& order) {
   return {.id = transfer == nullptr ? 0 : transfer->to.value(), .address = {}};
 }
 
-// "node 2 is", "nodes 2, 3 are".
+// Returns text such as "node 2 is" or "nodes 2, 3 are".
 std::string who_is(const std::vector<base::NodeId>& nodes) {
   std::vector<std::uint32_t> ids;
   ids.reserve(nodes.size());
@@ -44,7 +45,7 @@ std::string who_is(const std::vector<base::NodeId>& nodes) {
                      ids.size() == 1 ? "is" : "are");
 }
 
-// What is known of whoever is out of touch, as a part of a sentence.
+// Returns a clause that lists the unreachable or lagging nodes, or an empty string if there are none.
 std::string out_of_touch(const std::vector<base::NodeId>& nodes) {
   return nodes.empty() ? "" : fmt::format(": {} not in touch or behind", who_is(nodes));
 }
@@ -52,7 +53,9 @@ std::string out_of_touch(const std::vector<base::NodeId>& nodes) {
 struct Words {
   Code code;
   std::string_view reason;
-  std::string_view message;  // {0}: the id ordered, {1}: its address, {2}: who is out of touch
+  // A format string. {0} is the target's id, {1} is its address, and {2} is the clause from
+  // describe_unreachable().
+  std::string_view message;
 };
 
 Words words_for_joining(OrderRefusal why) {

@@ -1,5 +1,5 @@
-// Why an operator's order was not carried out, in words that say what to do. Private to service. Owned by:
-// nobody. Any thread.
+// Converts the node's refusal of an admin operation into an API error that tells the operator what to do
+// next. Internal to src/service.
 #pragma once
 
 #include "base/error.h"

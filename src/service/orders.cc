@@ -1,6 +1,6 @@
-// What an operator orders over the admin socket: who is a member, who leads, whether all have the same data.
-// The leader carries it out;
-// any other node takes the call there.
+// The handlers of the admin operations: AddNode, RemoveNode, ReplaceNode, TransferLeadership and VerifyNodes.
+// An operator sends them over the admin socket of any node. The leader executes them, and other nodes forward
+// them to the leader.
 #include <algorithm>
 #include <chrono>
 #include <functional>
@@ -18,7 +18,7 @@
 namespace parley::service {
 namespace {
 
-constexpr std::uint32_t kMaxNodeId = 1'000'000;  // as of --id
+constexpr std::uint32_t kMaxNodeId = 1'000'000;  // The same limit as for parleyd's --id.
 
 base::Error unseen_end() {
   return base::outcome_unknown(base::Code::unavailable, "END_NOT_SEEN",
@@ -26,7 +26,8 @@ base::Error unseen_end() {
                                "shows whether it is done.");
 }
 
-// The words of call_router.h are those of a node whose state is broken, which this one is not.
+// Rewrites an error from forwarding. The node's call router words its errors for a node whose state is
+// unusable, which is not why an admin operation is forwarded.
 base::Error of_the_way(base::Error error) {
   if (error.outcome == base::Outcome::unknown) {
     return unseen_end();
@@ -42,12 +43,14 @@ base::Error of_the_way(base::Error error) {
   return error;
 }
 
-// A node whose disk the cluster gives up by an order.
+// A node whose data the cluster loses through an admin operation.
 struct Leaving {
   base::NodeId id;
   node::Departure departure = node::Departure::removal;
 };
 
+// Runs one admin operation, and forwards it if this node is not the leader. Before a node is removed or
+// replaced, the leader checks that the other nodes have copies of all files (rule 23).
 template <class Request, class Response>
 class Order : public std::enable_shared_from_this<Order<Request, Response>> {
  public:
@@ -65,7 +68,7 @@ class Order : public std::enable_shared_from_this<Order<Request, Response>> {
     if (!status.is_leader) {
       ask_leader();
     } else if (std::ranges::count(status.nodes, leaving_->id, &node::PeerView::id) == 0) {
-      submit();  // the node answers that there is no such member
+      submit();  // This fails with the usual error for an unknown member.
     } else {
       check_files();
     }
@@ -93,7 +96,7 @@ class Order : public std::enable_shared_from_this<Order<Request, Response>> {
   }
 
   void submit() {
-    // Its caller hears what became of it only before its own deadline.
+    // Use an earlier deadline than the call's, so that the client receives the outcome before it times out.
     const auto now = std::chrono::steady_clock::now();
     const node::Deadline in_time = now + (call_->deadline() - now) * 3 / 4;
     call_->node().change_cluster(
@@ -119,12 +122,12 @@ class Order : public std::enable_shared_from_this<Order<Request, Response>> {
 
   void ask_leader() {
     if (call_->is_forwarded()) {
-      // Whoever brought it asks the present leader.
+      // A call is forwarded only once. The forwarding node retries with the current leader.
       call_->fail(base::refused(base::NodeTrouble::no_leader, "This node does not lead."));
       return;
     }
     node::CallToLeader call = call_->for_leader();
-    call.is_repeatable = false;  // no order is remembered by its request_id
+    call.is_repeatable = false;  // Admin operations have no stored results, so a retry could run twice.
     call_->node().call_leader(
         std::move(call), [self = this->shared_from_this()](base::Result<std::string> answer) {
           self->call_->post([self, answer = std::move(answer)] { self->on_answer(answer); });
@@ -140,7 +143,7 @@ class Order : public std::enable_shared_from_this<Order<Request, Response>> {
       }
     } else if (node::is_state_broken(answer.error()) && answer.error().outcome == base::Outcome::refused &&
                !std::exchange(came_to_lead_, true)) {
-      begin();  // this node has come to lead meanwhile
+      begin();  // This node has become the leader in the meantime.
     } else {
       call_->fail(of_the_way(answer.error()));
     }
@@ -149,7 +152,7 @@ class Order : public std::enable_shared_from_this<Order<Request, Response>> {
   const CallPtr<Request, Response> call_;
   const node::ClusterOrder order_;
   const Fill fill_;
-  const std::optional<Leaving> leaving_;  // set if the order must not lose files
+  const std::optional<Leaving> leaving_;  // Set if the operation needs the check that no files are lost.
   bool came_to_lead_ = false;
 };
 
@@ -170,7 +173,7 @@ void fill_position(const node::OrderOutcome& outcome, Response& response) {
   }
 }
 
-// False: the call has been refused.
+// Fails the call and returns false if `id` is out of range.
 bool check_id(CallBase& call, std::uint32_t id) {
   if (id != 0 && id <= kMaxNodeId) {
     return true;
@@ -199,8 +202,8 @@ v1::Likeness to_api(node::Likeness likeness) {
   return v1::LIKENESS_UNSPECIFIED;
 }
 
-// Who is left, and how many of them may still fail, as this leader sees it. Its status may be a moment older
-// than the change.
+// Reports how many voters remain and how many more of them may fail, in the leader's view. `status` may be
+// slightly older than the removal, so the removed node is excluded explicitly.
 void tell_rest(const node::NodeStatus& status, std::uint32_t removed, v1::RemoveNodeResponse& response) {
   std::uint32_t voters = 0;
   std::uint32_t alive = 0;

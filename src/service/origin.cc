@@ -14,7 +14,8 @@ struct AgentMark {
   std::string_view mark;
   std::string_view name;
 };
-// Each claims to be those behind it, too.
+// The order matters, because a browser's user agent also names browsers further down the list. Edge, for
+// example, also claims to be Chrome and Safari.
 constexpr auto kBrowserMarks = std::to_array<AgentMark>({{"Edg", "Edge"},
                                                          {"OPR/", "Opera"},
                                                          {"SamsungBrowser/", "Samsung Internet"},
@@ -40,7 +41,7 @@ std::string first_marked(std::string_view agent, std::span<const AgentMark> mark
   return std::string(found == marks.end() ? "" : found->name);
 }
 
-// "Firefox on Linux", "curl"
+// Returns a short description of a user agent, such as "Firefox on Linux" or "curl".
 std::string device_of(std::string_view agent) {
   std::string program = first_marked(agent, kBrowserMarks);
   if (program.empty()) {

@@ -1,5 +1,5 @@
-// Where a call came from, as sessions and the audit log keep it. Private to service. Owned by: nobody. Any
-// thread.
+// Derives a call's origin (address, network and device) in the form that sessions and the audit log store.
+// Internal to src/service.
 #pragma once
 
 #include <string_view>

@@ -1,7 +1,8 @@
-// Outbox: between the threads that feed a stream and the one thread that writes it to its client: a bounded
-// queue that asks to be looked at once, however much was put in since. For whatever carries streams (rpc,
-// gateway). Owned by: the carrier's stream, shared with the service. send, finish: any thread; the rest: the
-// thread that writes.
+// Outbox is a stream's bounded queue of unsent responses. The service fills it, and the transport drains it
+// and writes the responses to the client. The outbox wakes the transport once, however many responses arrive
+// before the transport reacts.
+//
+// Any thread may call the methods of ReplyStream. The other methods are for the transport's thread.
 #pragma once
 
 #include <cstddef>
@@ -19,7 +20,8 @@ namespace parley::service {
 
 class Outbox : public ReplyStream {
  public:
-  // `wake` is called without a lock, and not again before awake().
+  // `wake` is called, with no lock held, when there is a response or an end to handle. It is not called again
+  // until the transport calls acknowledge_wake().
   Outbox(std::size_t max_messages, std::size_t max_size_bytes, std::function<void()> wake)
       : max_messages_(max_messages), max_size_bytes_(max_size_bytes), wake_(std::move(wake)) {}
 
@@ -63,8 +65,8 @@ class Outbox : public ReplyStream {
     return messages_.size();
   }
 
-  // The first reason counts: a stream that its carrier has ended takes no more, and looks slow to the
-  // service.
+  // Only the first status counts. If the transport ends the stream, the next send() fails and the service
+  // reports a slow client, which must not replace the real cause.
   void finish(const base::Error& why) override {
     {
       const std::scoped_lock lock(mutex_);
@@ -73,13 +75,14 @@ class Outbox : public ReplyStream {
       }
       end_ = why;
       if (why.code == base::Code::resource_exhausted) {
-        clear();  // nobody reads them
+        clear();  // The client is not reading, so free the queued responses.
       }
     }
     wake_once();
   }
 
-  // What next() gave last is not written after all: so nothing that came after it may be.
+  // Ends the stream and discards the queue. The transport calls this if it cannot write the response that
+  // next() returned last, because sending later responses would leave a gap.
   void cut_off(const base::Error& why) {
     {
       const std::scoped_lock lock(mutex_);
@@ -89,13 +92,13 @@ class Outbox : public ReplyStream {
     wake_once();
   }
 
-  // What to do next. Nothing of both: wait for the next wake-up.
+  // The result of next(). If neither `message` nor `end` is set, the transport waits for the next wake-up.
   struct Next {
-    std::optional<Answer> message;  // its charge is kept until it is written
-    Encoded encoded;                // with an encoder, this replaces the message's bytes
+    std::optional<Answer> message;  // Keep its charge until the bytes have been written.
+    Encoded encoded;                // With an encoder, this replaces the message's bytes.
     bool more = false;
-    bool is_ending = false;  // nothing more is put in
-    std::optional<base::Error> end;
+    bool is_ending = false;          // No further responses will be queued.
+    std::optional<base::Error> end;  // The final status, set once the queue is empty.
   };
   [[nodiscard]] Next next() {
     const std::scoped_lock lock(mutex_);
@@ -115,13 +118,13 @@ class Outbox : public ReplyStream {
     return next;
   }
 
-  // Nothing more is put in, though something may be left to be read.
+  // Returns true if no further responses will be queued. The queue may still hold earlier ones.
   [[nodiscard]] bool has_ended() {
     const std::scoped_lock lock(mutex_);
     return end_.has_value();
   }
 
-  // Whether it was ended because its reader is too slow.
+  // Returns true if the stream was ended because its client reads too slowly.
   [[nodiscard]] bool is_cut_off() {
     const std::scoped_lock lock(mutex_);
     return end_ && end_->code == base::Code::resource_exhausted;
@@ -132,6 +135,7 @@ class Outbox : public ReplyStream {
     wake_is_posted_ = false;
   }
 
+  // Discards the queue and stops all wake-ups. The transport calls this when it is done with the stream.
   void close() {
     const std::scoped_lock lock(mutex_);
     closed_ = true;
@@ -142,8 +146,8 @@ class Outbox : public ReplyStream {
   struct Queued {
     Answer message;
     Encoded encoded;
-    std::size_t size_bytes = 0;  // before encoding
-    std::size_t held_bytes = 0;  // of memory, including the shared bytes
+    std::size_t size_bytes = 0;  // The size before encoding.
+    std::size_t held_bytes = 0;  // The memory in use, including the shared encoded bytes.
   };
 
   void clear() {
@@ -169,7 +173,7 @@ class Outbox : public ReplyStream {
   Encoder encoder_;
   std::shared_ptr<AnswerBudget> budget_;
   std::mutex mutex_;
-  std::list<Queued> messages_;  // a deque takes 600 bytes even while it is empty, and most are
+  std::list<Queued> messages_;  // Not a deque: most outboxes are empty, and an empty deque takes 600 bytes.
   std::size_t size_bytes_ = 0;
   std::size_t held_bytes_ = 0;
   std::optional<base::Error> end_;

@@ -17,11 +17,12 @@
 namespace parley::service {
 namespace {
 
-// One password at one name.
+// One attempt to authenticate with a password for an account name.
 struct Guess {
   chat::NameKey name;
-  std::optional<chat::Credentials> credentials;  // nothing: nobody has the name
-  std::optional<chat::Origin> origin;            // nothing: this cluster does not count guesses yet
+  std::optional<chat::Credentials> credentials;  // Empty if no account has this name.
+  // Empty if the cluster's state format is too old to count failed logins.
+  std::optional<chat::Origin> origin;
 
   [[nodiscard]] chat::AccountId account() const {
     return credentials ? credentials->account.id : chat::AccountId();
@@ -39,7 +40,8 @@ base::Error too_many_guesses(std::int64_t wait_ms) {
   return error;
 }
 
-// Beyond its budget a guess costs neither a hash nor an entry.
+// Checks the login rate limit, then verifies the password. An attempt that exceeds the limit is refused at
+// once, so it costs neither a hash nor a log entry.
 void verify(const CallBasePtr& call, chat::Reader& reader, const Guess& guess, std::string password,
             std::move_only_function<void(bool is_right)> then) {
   const chat::Origin from = call->origin();
@@ -61,8 +63,8 @@ void verify(const CallBasePtr& call, chat::Reader& reader, const Guess& guess, s
       });
 }
 
-// As write_command; `wrong` is said where the log finds that the password is not, or no longer, the
-// account's.
+// Like write_command(), but fails the call with `wrong_password_error` if the state machine finds that the
+// password is wrong or has changed since it was verified.
 void write_guess(const CallBasePtr& call, chat::Command command, base::Error wrong, WriteAnswer answer) {
   propose(call, std::move(command),
           [call, wrong = std::move(wrong),
@@ -120,7 +122,8 @@ base::Error wrong_password() {
   return wrong;
 }
 
-// A wrong one is prepared, too: the time would tell.
+// Proposes the write if the password is correct, and a record of the failed login otherwise. The command is
+// prepared in both cases, so that the response time does not reveal whether the password was correct.
 void write_checked(const std::shared_ptr<CheckedWrite>& checked, const Guess& guess, bool is_right) {
   if (!is_right && !guess.origin) {
     checked->call->fail(wrong_password());
@@ -147,7 +150,8 @@ void write_checked(const std::shared_ptr<CheckedWrite>& checked, const Guess& gu
   }
 }
 
-// Rule 5: session, password and remembered result are those of one snapshot.
+// Reads the session, the stored result and the credentials from one read snapshot (rule 5). A retry gets its
+// stored result, and a new write continues with the password check.
 void check_write(const std::shared_ptr<CheckedWrite>& checked, chat::Reader& reader) {
   const auto& call = checked->call;
   const auto info = reader.session(checked->session);

@@ -1,6 +1,10 @@
-// Passwords against accounts: checked in the pool, outside any snapshot, and the version that was checked
-// goes into the command, so that apply refuses it once the password has changed (rule 4). A wrong one is
-// counted in the log before anybody is told (rule 18). Private to service. Owned by: nobody. Any thread.
+// Verifies passwords, for logins and for writes that require the password, and enforces the login rate limit.
+//
+// The slow hash runs in the PasswordPool, outside any read snapshot. The command therefore carries the
+// version of the password that was verified, and the state machine refuses the command if the password has
+// changed since (rule 4). A wrong password is recorded in the log before the caller gets the error (rule 18).
+//
+// The functions may be called on any thread. Internal to src/service.
 #pragma once
 
 #include <functional>
@@ -10,33 +14,34 @@
 
 namespace parley::service {
 
-// Whose password: what the snapshot says of it.
+// Looks up the credentials to verify against. Returns nullopt if there is no such account.
 using FindCredentials = std::function<base::Result<std::optional<chat::Credentials>>(chat::Reader&)>;
 
-// Opens a session for the account that `find` finds and whose password is `password`; nobody there and a
-// wrong password end the call with one and the same `wrong`.
 struct OpenedSession {
   std::string token;
   chat::CommandResult result;
 };
+// Opens a session for the account that `find_credentials` returns, if `password` is correct. A missing
+// account and a wrong password both fail the call with `wrong_password_error`. Failed logins are counted
+// under `name`.
 void open_session(const CallBasePtr& call, chat::NameKey name, FindCredentials find, std::string password,
                   base::Error wrong, std::move_only_function<void(const OpenedSession&)> opened);
 
-// A write of a session that needs the account's password as well. `make` is given the checked version; before
-// a refusal because of token or password the write's remembered result is looked up in the same snapshot, by
-// `make` with no version (rule 5).
+// A write that requires the account's password as well as a session.
 struct PasswordWrite {
   std::string password;
+  // Builds the command for the verified password version. It is first called with an empty version, to look
+  // up a stored result before the token or the password can cause a refusal (rule 5).
   std::function<chat::Command(const chat::Authority&, chat::PasswordVersion,
                               const std::optional<chat::Origin>&)>
       make;
-  // Makes the command ready once the password is checked (hashes a new one); none: at once.
+  // Optional. Completes the command after the password check, for example by hashing a new password.
   std::move_only_function<void(chat::Command, std::move_only_function<void(chat::Command)>)> prepare;
   WriteAnswer answer;
 };
 void write_with_password(const CallBasePtr& call, PasswordWrite write);
 
-// A token for a new session, or that there is no cluster yet.
+// Generates a token for a new session. Fails if the node has no cluster yet.
 [[nodiscard]] base::Result<chat::NewToken> new_token(const node::ChatNode& node);
 
 }  // namespace parley::service

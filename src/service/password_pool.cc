@@ -17,6 +17,7 @@
 namespace parley::service {
 namespace {
 
+// Returns the hash in libsodium's string format, or an empty string if there is not enough memory.
 std::string argon2id(std::string_view password, const PasswordCost& cost) {
   std::array<char, crypto_pwhash_STRBYTES> text{};
   const int failed = crypto_pwhash_str_alg(text.data(), password.data(), password.size(), cost.passes,
@@ -26,7 +27,7 @@ std::string argon2id(std::string_view password, const PasswordCost& cost) {
 
 constexpr std::size_t kHash_bytes = 32;
 
-// The parts of libsodium's "$argon2id$v=19$m=65536,t=2,p=1$SALT$HASH".
+// The parts of a hash in libsodium's format, "$argon2id$v=19$m=65536,t=2,p=1$SALT$HASH".
 struct Argon2id {
   PasswordCost cost;
   std::array<unsigned char, crypto_pwhash_SALTBYTES> salt{};
@@ -60,8 +61,9 @@ std::optional<Argon2id> parse_argon2id(const std::string& text) {
   return parts;
 }
 
-// Whether it is the password; nothing: there was no memory to find out. crypto_pwhash_str_verify gives one
-// answer for both (and the same errno), so the hash is made again and compared here.
+// Returns whether `password` matches the hash in `text`, or nullopt if there is not enough memory to check.
+// The hash is recomputed and compared here, because crypto_pwhash_str_verify() reports a mismatch and a
+// failed allocation with the same result and errno.
 std::optional<bool> matches(const std::string& text, std::string_view password) {
   const auto parts = parse_argon2id(text);
   if (!parts) {
@@ -153,7 +155,8 @@ PasswordPool::Job PasswordPool::take(Suspect which) {
   }
   const auto rank = [&waiting](const Job& job) { return job.asker.suspicion + waiting[job.asker.network]; };
   auto newest_first = std::views::reverse(jobs_);
-  // Of networks alike, the one that came last: nobody waits behind a wave of guessers who have not erred yet.
+  // Among equally ranked requesters, the one with the newest job runs first. A real user then does not wait
+  // behind a burst of attackers who have no failed logins yet.
   const auto chosen =
       which == Suspect::least
           ? std::ranges::find(jobs_, std::ranges::min_element(newest_first, {}, rank)->asker, &Job::asker)

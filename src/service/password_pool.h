@@ -1,6 +1,9 @@
-// PasswordPool: argon2id on a few threads of its own. Who is least suspect goes first, so that a flood of
-// guesses delays the guessers. Bounded: a full queue refuses the most suspect at once (P6). Private to
-// service. Owned by: Service. Any thread submits; callbacks run on the pool's threads.
+// PasswordPool computes argon2id hashes on a few dedicated threads. It runs the least suspicious job first,
+// so that a password-guessing attack mostly delays the attacker. The queue is bounded: when it overflows, the
+// most suspicious job is refused at once (P6).
+//
+// Thread-safe. Callbacks run on the pool's threads, except that a job refused at submission is reported on
+// the submitting thread. Internal to src/service.
 #pragma once
 
 #include <atomic>
@@ -19,9 +22,12 @@
 
 namespace parley::service {
 
+// The client for which a job runs. It determines the job's priority.
 struct Asker {
   std::string network;
-  std::size_t suspicion = 1;  // chat::GuessBudget's; each job of its network that waits adds one
+  // Grows with the network's recent failed logins. The pool adds one for each waiting job from the same
+  // network.
+  std::size_t suspicion = 1;
   bool operator==(const Asker&) const = default;
 };
 
@@ -35,40 +41,41 @@ class PasswordPool {
   using Hashed = std::move_only_function<void(base::Result<std::string>)>;
   using Verified = std::move_only_function<void(base::Result<bool>)>;
 
-  // libsodium's argon2id string of `password`.
+  // Hashes `password`, and passes the result to `done` in libsodium's argon2id string format.
   void hash(std::string password, Asker asker, node::Deadline deadline, Hashed done);
-  // Whether `password` is the one of `hash`. An empty `hash` (nobody there) is never matched, and takes as
-  // long as one that is.
+  // Checks whether `password` matches `hash`. Pass an empty `hash` for an account that does not exist. That
+  // check always fails but takes the usual time, so timing does not reveal which accounts exist.
   void verify(std::string hash, std::string password, Asker asker, node::Deadline deadline, Verified done);
 
-  // Refuses what comes from now on, and waits for the threads. What waits is answered UNAVAILABLE.
+  // Fails all waiting and future jobs with UNAVAILABLE, and joins the threads.
   void stop();
 
  private:
   struct Job {
-    std::string hash;  // of a verification
+    std::string hash;  // Used only for a verification.
     std::string password;
     Asker asker;
     node::Deadline deadline;
-    Hashed hashed;  // one of the two is set
+    Hashed hashed;  // Exactly one of the two callbacks is set.
     Verified verified;
   };
   void submit(Job job);
-  // Waits for one. Nothing: stopped, and none is left.
+  // Blocks until a job is available. Returns nullopt once the pool is stopped and the queue is empty.
   [[nodiscard]] std::optional<Job> next();
   enum class Suspect : bool { least, most };
-  // Under the lock. One asker's jobs keep their order.
+  // Removes the least or the most suspicious job from the queue. The jobs of one requester run in order of
+  // arrival. The caller must hold mutex_.
   [[nodiscard]] Job take(Suspect which);
   void run();
   void work(Job& job);
 
   const PasswordCost cost_;
-  std::string nobodys_hash_;
+  std::string nobodys_hash_;  // The hash of a random password. It stands in for a missing account's hash.
   const std::size_t max_waiting_;
   std::mutex mutex_;
   std::condition_variable has_job_;
-  std::vector<Job> jobs_;  // guarded by mutex_
-  std::atomic<std::int64_t> last_job_ms_{100};
+  std::vector<Job> jobs_;                       // Guarded by mutex_.
+  std::atomic<std::int64_t> last_job_ms_{100};  // The latest job's duration, for estimating retry_after_ms.
   std::atomic<bool> stopping_{false};
   std::vector<std::thread> threads_;
 };

@@ -18,11 +18,13 @@ void PeerCalls::on_call(node::ApiCall call, node::Deadline deadline, node::ApiCa
                                            "itself alone.")));
     return;
   }
+  // An admin operation counts as the operator's, because the forwarding node accepts it only on its admin
+  // socket.
   begin_call(state_, *method, call.request.view(),
              {.authorization = std::move(call.authorization),
               .deadline = deadline,
               .is_forwarded = true,
-              .is_operator = info(*method).is_order || call.is_operator,  // its node has seen to that
+              .is_operator = info(*method).is_order || call.is_operator,
               .address = std::move(call.address),
               .user_agent = std::move(call.user_agent)},
              std::move(done));

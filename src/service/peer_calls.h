@@ -1,6 +1,7 @@
-// PeerCalls: the calls that nodes whose state cannot be used bring to this one (rule 16), as calls of this
-// service like any other, except that they go no further. Private to service. Owned by: Service; the node
-// looks for it as long as it is there. Any thread.
+// ForwardedCallHandler serves the API calls that other nodes forward to this node, because their own state is
+// unusable (rule 16) or the call is an admin operation. They run like local calls, but are never forwarded
+// again. The Service owns the handler, and the node uses it for as long as it exists. Thread-safe. Internal
+// to src/service.
 #pragma once
 
 #include <memory>
@@ -21,7 +22,8 @@ class PeerCalls : public node::ApiHandler {
   std::shared_ptr<Service::State> state_;
 };
 
-// service.cc: what Service::call does.
+// Checks the load limits and runs the method's handler. Defined in service.cc, where Service::call() also
+// uses it.
 void begin_call(const std::shared_ptr<Service::State>& state, MethodId method, std::string_view request,
                 CallContext context, ReplyCallback done);
 

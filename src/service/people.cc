@@ -1,4 +1,4 @@
-// SetProfile, GetProfiles, FindPeople.
+// The handlers of SetProfile, GetProfiles and FindPeople.
 #include "chat/folding.h"
 #include "service/convert.h"
 #include "service/fields.h"

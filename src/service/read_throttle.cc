@@ -5,6 +5,7 @@
 namespace parley::service {
 namespace {
 
+// The estimated query time that one session may have in the node's read queue at once.
 constexpr std::chrono::nanoseconds kQueryTimeInNode = std::chrono::milliseconds(4);
 
 std::size_t allowed_reads(std::chrono::nanoseconds average_query_time) {
@@ -19,7 +20,7 @@ ReadThrottle::Permit::~Permit() {
   if (!throttle_) {
     return;
   }
-  std::list<Start> dropped;  // destroyed after the lock is released
+  std::list<Start> dropped;  // Declared first, so that it is destroyed after the lock is released.
   const std::scoped_lock lock(throttle_->mutex_);
   Reads& reads = throttle_->sessions_.at(key_);
   reads.in_node -= 1;
@@ -51,7 +52,8 @@ bool ReadThrottle::admit(const Key& key, Start start) {
   return true;
 }
 
-// A read can end inside its own start. The flag turns what would be a deep recursion into this loop.
+// A read can finish inside its own `start` callback, which calls this function again. `is_starting` makes
+// that nested call return at once, so the loop below replaces what would be a deep recursion.
 void ReadThrottle::start_waiting(const Key& key, Reads& reads, std::unique_lock<std::mutex>& lock) {
   if (std::exchange(reads.is_starting, true)) {
     return;

@@ -1,7 +1,7 @@
 // ReadThrottle keeps one session's reads from filling the node's read queue, which is first come, first
-// served. It measures how long a session's queries take, and lets only a few milliseconds' worth of them into
-// the node at a time. That is a hundred cheap queries, or one expensive query; the rest wait here in order.
-// Thread-safe.
+// served. It measures how long a session's queries take, and admits only a few milliseconds' worth of them to
+// the node at a time. That may be a hundred cheap queries or one expensive query. The other reads wait here
+// in order. Thread-safe.
 #pragma once
 
 #include <chrono>
@@ -20,9 +20,10 @@ namespace parley::service {
 
 class ReadThrottle : public std::enable_shared_from_this<ReadThrottle> {
  public:
-  static constexpr std::size_t kMaxWaitingReads = 8'192;  // for one Key
+  static constexpr std::size_t kMaxWaitingReads = 8'192;  // Per Key.
 
-  // Stale reads are throttled separately, because they must not wait for reads that wait for a leader.
+  // A session's stale reads are throttled separately, so that they never queue behind linearizable reads that
+  // are waiting for a leader.
   struct Key {
     chat::SessionHash session;
     bool is_stale = false;
@@ -39,7 +40,8 @@ class ReadThrottle : public std::enable_shared_from_this<ReadThrottle> {
     Permit(const Permit&) = delete;
     Permit& operator=(const Permit&) = delete;
 
-    // Starts waiting reads on the calling thread. `query_time` is empty if the query did not run.
+    // Ends the read and starts waiting reads on the calling thread. `query_time` is empty if the query did
+    // not run.
     void release(std::optional<std::chrono::nanoseconds> query_time);
 
    private:
@@ -55,10 +57,10 @@ class ReadThrottle : public std::enable_shared_from_this<ReadThrottle> {
   static constexpr std::size_t kSmallestSweepSize = 1'024;
 
   struct Reads {
-    std::size_t in_node = 0;
+    std::size_t in_node = 0;  // Reads that currently hold a permit.
     std::list<Start> waiting;
     std::chrono::nanoseconds average_query_time = std::chrono::microseconds(250);
-    bool is_starting = false;  // a thread is in start_waiting()
+    bool is_starting = false;  // True while a thread is inside start_waiting().
   };
 
   void start_waiting(const Key& key, Reads& reads, std::unique_lock<std::mutex>& lock);

@@ -1,5 +1,6 @@
-// RecentCallers remembers the latest ordinary call at this node, so that bulk work can tell whether it would
-// delay another session. The answer is a hint: concurrent calls may mix up the two fields. Thread-safe.
+// RecentCallers records the session and time of the latest ordinary call at this node, so that bulk work can
+// check whether it would delay another session. The result is only a hint, because the two fields are not
+// updated together. Thread-safe.
 #pragma once
 
 #include <atomic>
@@ -18,6 +19,7 @@ class RecentCallers {
     active_until_.store(std::chrono::steady_clock::now() + kActiveFor, std::memory_order_relaxed);
   }
 
+  // Returns true if the latest recorded call is recent and came from a different session than `session`.
   [[nodiscard]] bool has_other_than(const chat::SessionHash& session) const {
     return latest_session_.load(std::memory_order_relaxed) != prefix_of(session) &&
            std::chrono::steady_clock::now() < active_until_.load(std::memory_order_relaxed);

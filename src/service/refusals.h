@@ -1,4 +1,4 @@
-// What whoever carries requests to the service refuses in its words. Owned by: nobody. Any thread.
+// Errors that both the service and the gateway return, defined once so that their wording is the same.
 #pragma once
 
 #include <cstdint>
@@ -10,16 +10,16 @@
 
 namespace parley::service {
 
-// It would be too much together with what is under way: it was not done.
+// The error for a request that was refused because the node has too much work in progress.
 [[nodiscard]] base::Error overloaded();
 
-// Of a method that changes the cluster, on any other way than the admin socket.
+// The error for an operator-only method that was not called over the admin socket.
 [[nodiscard]] base::Error admin_only(std::string_view method);
 
-// The end of a stream whose reader does not keep up.
+// The error that ends a stream whose client reads too slowly.
 [[nodiscard]] base::Error stream_too_slow();
 
-// "You received none of these messages: 6, 7"; the first ones, where there are many.
+// Returns a message such as "You received none of these messages: 6, 7". Lists at most the first ten ids.
 [[nodiscard]] std::string none_of(std::span<const std::uint64_t> message_ids, bool received);
 
 }  // namespace parley::service

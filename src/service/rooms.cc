@@ -1,4 +1,4 @@
-// RoomService.
+// The handlers of RoomService, which manage rooms and room memberships.
 #include <set>
 
 #include "chat/folding.h"
@@ -10,7 +10,7 @@
 namespace parley::service {
 namespace {
 
-// `command` is given its room here.
+// Validates the request's room id, copies it into `command`, and proposes the command.
 void write_to_room(const auto& call, auto command) {
   command.room = chat::RoomId(call->request().room_id());
   if (!refused_any(*call, check_id("room_id", command.room.value()))) {

@@ -1,6 +1,7 @@
-// SendMessages: each message is a write of its own, with its own place in the log and its own answer. The log
-// is first come, first served, so while other sessions are active the messages are proposed in groups, one
-// group after the other. Otherwise they are proposed together.
+// The handler of SendMessages. Each message is a separate write, with its own log entry and its own result.
+// The log takes writes in order of arrival, so a large batch would delay other users. While other sessions
+// are active, the messages are therefore proposed in small groups, one group after the other. Otherwise they
+// are all proposed at once.
 #include <algorithm>
 #include <atomic>
 #include <chrono>
@@ -36,15 +37,16 @@ struct Sending {
   }
 
   SendManyCall call;
-  std::vector<chat::SendMessage> messages;  // without their author
-  std::vector<WriteResult> results;         // each written by who answers it
-  std::atomic<std::size_t> unanswered{0};   // of the current group
-  // After this time the rest is proposed together, so that a slow disk or network still meets the deadline.
+  std::vector<chat::SendMessage> messages;  // Their principal is not set yet.
+  std::vector<WriteResult> results;         // Each write's callback sets only its own element.
+  std::atomic<std::size_t> unanswered{0};   // Writes of the current group that have no result yet.
+  // After this time, all remaining messages are proposed at once, so that the call meets its deadline even
+  // with a slow disk or network.
   node::Deadline in_groups_until;
 };
 using SendingPtr = std::shared_ptr<Sending>;
 
-// Nothing: it was sent.
+// Returns nullopt if the message was sent.
 std::optional<base::Error> error_of(const SendManyCall& call, const WriteResult& result) {
   if (!result) {
     return result.error();
@@ -52,8 +54,8 @@ std::optional<base::Error> error_of(const SendManyCall& call, const WriteResult&
   return result->verdict == chat::Verdict::done ? std::nullopt : std::optional(call->refusal(*result));
 }
 
-// Nothing was sent, and what stood in the way concerns no message in particular: then it is the call's error,
-// which clients know how to try again.
+// Returns true if all messages failed in the same way, and the log decided none of the failures. Such an
+// error is reported for the whole call, so that the client's normal retry logic handles it.
 bool is_common(const std::vector<std::optional<base::Error>>& errors) {
   const auto& first = errors.front();
   return std::ranges::all_of(errors, [&](const auto& error) {
@@ -70,7 +72,8 @@ void answer(const Sending& sending) {
   const auto broken =
       std::ranges::find_if(errors, [](const auto& error) { return error && node::is_state_broken(*error); });
   if (broken != errors.end() || is_common(errors)) {
-    // Where this state is broken, the leader is asked, and finds by their ids what was sent.
+    // If this node's state is unusable, fail() forwards the call to the leader. The leader recognizes the
+    // messages that were already sent by their request ids.
     call->fail(broken != errors.end() ? **broken : *errors.front());
     return;
   }
@@ -130,7 +133,8 @@ void send_all(const SendingPtr& sending, const chat::Authority& author) {
   send_group(sending, author, 0);
 }
 
-// The session has ended, and what it sent before is remembered.
+// Handles a call whose session has ended. Messages that were sent earlier get their stored results, and the
+// others are refused (rule 5).
 void answer_from_memory(const SendingPtr& sending, const chat::SessionHash& session, chat::Reader& reader) {
   for (std::size_t at = 0; at < sending->messages.size(); ++at) {
     auto remembered = reader.remembered(sending->command(at, {chat::AccountId(), session}));
@@ -145,7 +149,8 @@ void answer_from_memory(const SendingPtr& sending, const chat::SessionHash& sess
   answer(*sending);
 }
 
-// Its error names the message: "messages[3].body".
+// Validates one message, and generates its request id if it has none. An error names the field with the
+// message's index, as in "messages[3].body".
 base::Result<chat::SendMessage> read_message(v1::SendMessageRequest& request, const node::ChatNode& node,
                                              std::size_t at) {
   const std::string field = "messages[" + std::to_string(at) + "].";
@@ -187,7 +192,8 @@ void send_messages(const SendManyCall& call) {
     }
     messages.push_back(*std::move(message));
   }
-  // With the ids that were made here: another node may have to take it.
+  // Check the size again, now that it includes the generated request ids. The request may have to be
+  // forwarded, and the leader applies the same limit.
   if (const std::size_t size_bytes = call->request().ByteSizeLong(); size_bytes > base::kMaxRequestBytes) {
     call->fail(base::request_too_large(size_bytes));
     return;

@@ -21,6 +21,7 @@ using StatePtr = std::shared_ptr<Service::State>;
 using UnaryEntry = void (*)(const StatePtr&, const MethodInfo&, std::string_view, CallContext, ReplyCallback);
 using StreamEntry = void (*)(const std::shared_ptr<Stream>&, std::string_view);
 
+// Parses the request, checks the deadline and the access to admin operations, and then runs the handler.
 template <class Request, class Response, void (*Handler)(const CallPtr<Request, Response>&)>
 void run_unary(const StatePtr& state, const MethodInfo& method, std::string_view bytes, CallContext context,
                ReplyCallback done) {
@@ -48,12 +49,14 @@ void run_stream(const std::shared_ptr<Stream>& stream, std::string_view bytes) {
   }
 }
 
+// One row of the method table. Either `unary` or `stream` is set.
 struct Entry {
   MethodInfo info;
   UnaryEntry unary = nullptr;
   StreamEntry stream = nullptr;
 };
 
+// These traits deduce the request and response types from a handler's signature.
 template <class>
 struct UnaryTypes;
 template <class Rq, class Rs>
@@ -84,7 +87,8 @@ constexpr Entry unary(std::string_view service, std::string_view name, bool is_w
           nullptr};
 }
 
-// What changes the cluster: whichever node is asked, the leader does it.
+// Builds the table row of an admin operation. Unlike the other methods of ClusterService, an admin operation
+// is not node-local: any node accepts it, and the leader executes it.
 template <auto Handler>
 constexpr Entry order(std::string_view name) {
   Entry entry = unary<Handler>(kCluster, name, true);
@@ -197,6 +201,7 @@ class OpenStream : public StreamHandle {
   std::shared_ptr<Stream> stream_;
 };
 
+// Records the stream so that begin_shutdown() can end it.
 void remember_stream(Service::State& state, const std::shared_ptr<Stream>& stream) {
   const std::scoped_lock lock(state.streams_mutex);
   if (state.streams.size() >= state.streams_swept_at) {
@@ -264,7 +269,7 @@ void begin_call(const StatePtr& state, MethodId method, std::string_view request
     done(std::unexpected(std::move(error)));
   };
   if (request.size() > base::kMaxRequestBytes) {
-    refuse(base::request_too_large(request.size()));  // now and always
+    refuse(base::request_too_large(request.size()));  // Checked first, because a retry can never succeed.
   } else if (state->stopping) {
     refuse(shutting_down());
   } else if (state->calls_in_flight >= state->options.max_calls_in_flight ||

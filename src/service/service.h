@@ -1,6 +1,8 @@
-// Service: the rules of the API, once, whatever carries the requests: authenticate, validate, limit, call the
-// node. Protobuf in, protobuf out, both as bytes. Owned by: the program; made after the node and destroyed
-// after rpc and gateway have stopped. Any thread calls it; no call blocks.
+// Service implements the API independently of the transport. It authenticates callers, validates requests,
+// enforces limits and calls the node. Requests and responses are serialized protobuf messages.
+//
+// Create the Service after the node, and destroy it after the gateway has stopped. It is thread-safe, and
+// handling a call never blocks the calling thread.
 #pragma once
 
 #include <chrono>
@@ -20,83 +22,89 @@
 
 namespace parley::service {
 
-// Runs tasks soon, in order, on a thread of its own; post() never blocks. Whoever brings requests lends one,
-// so that answers are put together there and not on the node's threads.
+// Runs tasks in order on its own thread. post() never blocks. The transport supplies an executor, so that
+// responses are built on the transport's thread instead of on the node's threads.
 class Executor {
  public:
   virtual ~Executor() = default;
   virtual void post(std::move_only_function<void()> task) = 0;
 };
 
+// What the transport knows about a call, apart from the request itself.
 struct CallContext {
-  std::string authorization;               // the header's value: "Bearer TOKEN"; empty: none was sent
-  std::optional<node::Deadline> deadline;  // the caller's own; bounded as docs/api.md says
-  std::shared_ptr<Executor> executor;      // none: answers are put together where they arise
-  // Another node brought it because its own state cannot be used: it is answered here or not at all, and is
-  // counted there.
+  std::string authorization;               // The Authorization header ("Bearer TOKEN"), or empty.
+  std::optional<node::Deadline> deadline;  // The client's deadline, before the limits are applied.
+  std::shared_ptr<Executor> executor;      // If null, the thread that has the result builds the response.
+  // True if another node forwarded the call, for example because its own state is unusable. The call is not
+  // forwarded again, and only the forwarding node counts it in its metrics.
   bool is_forwarded = false;
-  // It came over the admin socket, here or at the node that has brought it: who may open that needs no token
-  // for what concerns the cluster, or what admins do.
+  // True if the call arrived on the admin socket of this node or of the forwarding node. An operator needs no
+  // token for the cluster's methods or for the methods of admins.
   bool is_operator = false;
-  std::string address;  // the client's; these two only for writes that are MethodInfo::is_of_access
+  // The client's IP address and user agent. Set only for writes with MethodInfo::is_account_related.
+  std::string address;
   std::string user_agent;
 };
 
-// Called once, on any thread: the encoded response, or why there is none. Whoever writes the response keeps
-// its charge until it is written.
+// Receives the serialized response or the error. It is called once, on any thread. The transport must keep
+// the response's charge until it has written the bytes.
 using ReplyCallback = std::move_only_function<void(base::Result<Answer>)>;
 
-// Where a server stream's responses go. The service calls it from one thread at a time, and never again after
-// finish(). Must not block, and must not destroy the StreamHandle from inside a call.
+// The transport's end of a server stream. The service calls it from one thread at a time, and never after
+// finish(). Its methods must not block, and must not destroy the StreamHandle.
 class ReplyStream {
  public:
   virtual ~ReplyStream() = default;
-  // Called before all else. What waits here is to be charged to it, where much can wait.
+  // Called before any other method. An implementation that can queue much data must charge it to this budget.
   virtual void use_budget(std::shared_ptr<AnswerBudget> /*budget*/) {}
-  // False: its bounded queue is full, nobody reads any more, or whoever carries it has ended it. The service
-  // then finishes the stream.
+  // Queues a response. Returns false if the queue is full, the client is gone or the transport has ended the
+  // stream. The service then calls finish().
   [[nodiscard]] virtual bool send(std::string message) = 0;
-  // For who can wait with what it sends.
+  // Returns the number of queued responses, so that a producer that is able to pause can apply backpressure.
   [[nodiscard]] virtual std::size_t waiting_messages() { return 0; }
   virtual void finish(const base::Error& why) = 0;
 };
 
-// Destroying it ends the stream; after that no more calls come. Not from inside a call to the ReplyStream.
+// Keeps a stream open. Destroying the handle ends the stream, and the ReplyStream receives no further calls.
+// Do not destroy it from inside a ReplyStream method.
 class StreamHandle {
  public:
   virtual ~StreamHandle() = default;
 };
 
-// argon2id of libsodium. Never below its interactive limits outside tests: 64 MiB, 2 passes.
+// The cost parameters of argon2id. The defaults, 2 passes and 64 MiB, are libsodium's "interactive" limits.
+// Only tests may use less.
 struct PasswordCost {
   std::uint64_t passes = 2;
   std::size_t memory_size_bytes = 64UL * 1024 * 1024;
 };
 
-// A unary call was answered: `code` is ok, or why not. Any thread; must not block.
+// Called for each completed unary call, with its status code and duration. It runs on any thread and must not
+// block.
 using AnswerObserver =
     std::function<void(const MethodInfo& method, base::Code code, std::chrono::nanoseconds took)>;
 
 struct ServiceOptions {
-  std::string version;  // shown by GetStatus
+  std::string version;  // Reported by GetStatus.
   PasswordCost password_cost;
-  std::size_t password_threads = 1;          // each takes memory_size_bytes while it works
-  std::size_t max_waiting_passwords = 64;    // beyond: RESOURCE_EXHAUSTED
-  std::size_t max_calls_in_flight = 20'000;  // unary; beyond: RESOURCE_EXHAUSTED
+  std::size_t password_threads = 1;          // Each busy thread uses password_cost.memory_size_bytes.
+  std::size_t max_waiting_passwords = 64;    // Exceeding this causes RESOURCE_EXHAUSTED.
+  std::size_t max_calls_in_flight = 20'000;  // Further unary calls fail with RESOURCE_EXHAUSTED.
   std::size_t max_request_bytes_in_flight = 128UL * 1024 * 1024;
-  // Answers on their way out, and what waits in streams, until the clients have taken it. Beyond: reads are
-  // answered with RESOURCE_EXHAUSTED, streams are cut off; writes that were carried out are answered, and new
-  // ones are begun until writes alone have used as much (answer.h has the bounds).
+  // Limits the responses and stream messages that clients have not read yet. Beyond this limit, reads fail
+  // with RESOURCE_EXHAUSTED and streams are cut off. Completed writes still get their responses, and new
+  // writes are accepted until responses to writes alone reach the limit. See ResponseBudget.
   std::size_t max_answer_bytes_in_flight = 256UL * 1024 * 1024;
   std::size_t max_streams = 10'000;
   std::size_t max_cached_sessions = 100'000;
-  std::chrono::milliseconds look_at_session_every = std::chrono::hours(1);  // whether it is to be renewed
-  AnswerObserver on_answer;                                                 // none: nobody counts
+  // How often a session that is in use is checked for whether it needs renewal.
+  std::chrono::milliseconds look_at_session_every = std::chrono::hours(1);
+  AnswerObserver on_answer;  // Optional. Used for metrics.
 };
 
-// What is under way.
+// The work that the service currently has in progress.
 struct ServiceLoad {
-  std::size_t calls_in_flight = 0;  // unary
+  std::size_t calls_in_flight = 0;  // Counts only unary calls.
   std::size_t request_bytes_in_flight = 0;
   std::size_t answer_bytes_in_flight = 0;
   std::size_t open_streams = 0;
@@ -105,35 +113,36 @@ struct ServiceLoad {
 class Service {
  public:
   Service(node::ChatNode& node, ServiceOptions options);
-  // Waits for passwords under way. Calls still waiting for the node may be answered later: they keep what
-  // they need.
+  // Waits for running password hashes. Calls that are waiting for the node keep the shared state alive, and
+  // may complete after the destructor has returned.
   ~Service();
   Service(const Service&) = delete;
   Service& operator=(const Service&) = delete;
 
-  // `method` must be unary. Answers exactly once, perhaps before it returns.
+  // Starts a call of a unary method. `done` is called exactly once, possibly before this function returns.
   void call(MethodId method, std::string_view request, CallContext context, ReplyCallback done);
 
-  // `method` must be a server stream. An error is told by `stream->finish`.
+  // Opens a stream of a server-streaming method. Errors are reported through `stream->finish()`.
   [[nodiscard]] std::unique_ptr<StreamHandle> open(MethodId method, std::string_view request,
                                                    CallContext context, std::shared_ptr<ReplyStream> stream);
 
-  // Ends every stream with UNAVAILABLE and refuses new calls: the first step of stopping.
+  // Ends every stream with UNAVAILABLE and refuses new calls. This is the first step of stopping a node.
   void begin_shutdown();
 
-  // Server streams that something is still kept for.
+  // Returns the number of server streams whose resources have not been released yet.
   [[nodiscard]] std::size_t open_streams() const;
 
   [[nodiscard]] ServiceLoad load() const;
 
-  // What whoever carries answers charges what it makes itself to.
+  // Returns the response budget, so that the transport can charge the responses that it generates itself.
   [[nodiscard]] std::shared_ptr<AnswerBudget> answers() const;
 
   struct State;
 
  private:
   std::shared_ptr<State> state_;
-  std::shared_ptr<node::ApiHandler> peer_calls_;  // the node asks it as long as it is here
+  // The node passes forwarded calls to this handler for as long as the Service keeps it alive.
+  std::shared_ptr<node::ApiHandler> peer_calls_;
 };
 
 }  // namespace parley::service

@@ -1,6 +1,6 @@
-// SessionCache: which account a session belongs to. That never changes, so an entry is never wrong; whether
-// the session still lives is decided at apply and in each read's snapshot (rule 4), never here. Private to
-// service. Owned by: Service::State. Any thread.
+// SessionCache maps sessions to their accounts. A session's account never changes, so entries need no
+// invalidation. An entry does not prove that the session still exists: the state machine checks that for each
+// write, and each read checks it in its read snapshot (rule 4). Thread-safe. Internal to src/service.
 #pragma once
 
 #include <cstddef>
@@ -16,7 +16,7 @@ namespace parley::service {
 
 struct SessionHashing {
   std::size_t operator()(const chat::SessionHash& session) const noexcept {
-    std::size_t first = 0;  // it is a hash already
+    std::size_t first = 0;  // The key is already a hash, so its first bytes are enough.
     std::memcpy(&first, session.bytes.data(), sizeof(first));
     return first;
   }
@@ -48,7 +48,8 @@ class SessionCache {
  private:
   using Generation = std::unordered_map<chat::SessionHash, chat::AccountId, SessionHashing>;
 
-  // Two generations: what was not asked for while the young one filled up goes with the old one.
+  // Approximates LRU eviction with two generations. When the young generation is full, it replaces the old
+  // one. That evicts the sessions that were not used while the young generation was filling.
   void insert(const chat::SessionHash& session, chat::AccountId account) {
     if (young_.size() >= max_per_generation_) {
       old_ = std::exchange(young_, {});

@@ -8,9 +8,10 @@
 namespace parley::service {
 namespace {
 
-// Without a majority it is given up soon: nothing is to pile up.
+// The timeout is short, so that renewals do not pile up while the cluster has no majority.
 constexpr std::chrono::milliseconds kRenewalTime{base::kNoLeaderAnswer_ms};
-// In a state that stands still, or that catches up after days, sessions look older than they are.
+// No renewal is proposed from a state that is more out of date than this. In a state that is stalled or
+// catching up, sessions appear older than they are.
 constexpr std::uint32_t kFreshState_ms = 10'000;
 
 }  // namespace
@@ -19,7 +20,7 @@ bool SessionUse::is_time_to_look(const chat::SessionHash& session) {
   const auto now = Clock::now();
   const std::scoped_lock lock(mutex_);
   if (next_looks_.size() >= max_sessions_) {
-    next_looks_.clear();  // some are looked at too soon
+    next_looks_.clear();  // This only causes some sessions to be checked early.
   }
   const auto [next, is_first] = next_looks_.try_emplace(session, now);
   if (!is_first && now < next->second) {
@@ -30,7 +31,7 @@ bool SessionUse::is_time_to_look(const chat::SessionHash& session) {
 }
 
 std::optional<node::Place> SessionUse::begin_look(const chat::SessionHash& session) {
-  // The place first: who finds none has not been looked at, and is by its next use.
+  // Take the permit first. If no permit is free, the session stays due and is checked at its next use.
   auto place = node::Place::take(looks_);
   return place && is_time_to_look(session) ? std::move(place) : std::nullopt;
 }
@@ -67,8 +68,8 @@ void SessionUse::renew(const chat::SessionHash& session, const chat::SessionInfo
   }
   const auto status = node_.status();
   const bool is_fresh = status.as_of.age_ms && *status.as_of.age_ms <= kFreshState_ms;
-  // Where a session was renewed before, all members knew how: also one that is away since this node started,
-  // perhaps for good.
+  // All members must support RenewSession. If any session has been renewed before, they all did at that time.
+  // Members that have not been heard from since this node started, and may never return, can then be ignored.
   const auto known = was_any_renewed_ ? status.newest_common_of_heard : status.newest_common_command;
   if (status.writable && is_fresh && known >= chat::RenewSession::kNumber) {
     node_.write(chat::RenewSession{{.account = info.account, .session = session}},

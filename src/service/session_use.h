@@ -1,8 +1,12 @@
-// SessionUse: whoever uses a session keeps it. Every use is told here: calls that write or read, and open
-// streams by their heartbeats. Once in a while it looks how old the session is, and has it renewed after a
-// day: few at a time, or the streams of a node, whose heartbeats come together, would crowd out what people
-// write. Nobody waits for that, and what is lost of it is made up for by a later use. Private to service.
-// Owned by: Service::State, and looks under way. Any thread.
+// SessionRenewer keeps sessions from expiring while they are in use. Reads, writes and the heartbeats of open
+// streams all report their session here. At most once per check interval, the renewer looks the session up,
+// and proposes a renewal if the session was opened or last renewed more than a day ago.
+//
+// Only a few checks run at once. The heartbeats of all streams on a node fire together, and their renewals
+// would otherwise crowd out users' writes. No caller waits for a renewal. If one is skipped or fails, a later
+// use of the session makes up for it.
+//
+// Thread-safe. Checks in progress keep this object alive. Internal to src/service.
 #pragma once
 
 #include <atomic>
@@ -27,13 +31,14 @@ class SessionUse : public std::enable_shared_from_this<SessionUse> {
       : node_(node), look_every_(look_every), max_sessions_(max_sessions) {}
 
   void used(const chat::SessionHash& session);
-  // The same, by somebody who has a snapshot that knows it.
+  // Like the overload above, for a caller that has already read the session's `info`.
   void used(const chat::SessionHash& session, const chat::SessionInfo& info);
 
  private:
-  static constexpr std::size_t kLooksAtOnce = 16;  // until their renewals are done
+  static constexpr std::size_t kLooksAtOnce = 16;  // A check counts until its renewal has completed.
 
-  // For one caller in a while: so no more than one renewal of a session is under way.
+  // Returns a permit if the session is due for a check and a permit is free. This succeeds at most once per
+  // check interval for each session, so a session never has two renewals in progress.
   [[nodiscard]] std::optional<node::Place> begin_look(const chat::SessionHash& session);
   [[nodiscard]] bool is_time_to_look(const chat::SessionHash& session);
   void renew(const chat::SessionHash& session, const chat::SessionInfo& info, node::Place place);
@@ -44,7 +49,7 @@ class SessionUse : public std::enable_shared_from_this<SessionUse> {
   std::atomic<bool> was_any_renewed_ = false;
   const std::shared_ptr<node::Places> looks_ = std::make_shared<node::Places>(kLooksAtOnce);
   std::mutex mutex_;
-  std::unordered_map<chat::SessionHash, Clock::time_point, SessionHashing> next_looks_;  // guarded by mutex_
+  std::unordered_map<chat::SessionHash, Clock::time_point, SessionHashing> next_looks_;  // Guarded by mutex_.
 };
 
 }  // namespace parley::service

@@ -1,4 +1,4 @@
-// LogIn, LogOut, ChangePassword, ListSessions, EndSessions.
+// The handlers of LogIn, LogOut, ChangePassword, ListSessions and EndSessions.
 #include <memory>
 #include <string>
 #include <utility>
@@ -104,7 +104,7 @@ void change_password(const CallPtr<v1::ChangePasswordRequest, v1::ChangePassword
   write.prepare = [call](chat::Command command, std::move_only_function<void(chat::Command)> then) {
     hash_password(call, call->request().new_password(),
                   [command = std::move(command), then = std::move(then)](std::string hash) mutable {
-                    // The digest leaves passwords out, so the command stays the one that was sealed.
+                    // The content digest excludes passwords, so it remains valid after this change.
                     std::get<chat::ChangePassword>(command).new_password_hash = std::move(hash);
                     then(std::move(command));
                   });

@@ -1,5 +1,5 @@
-// What the calls of one Service share. Private to service. Owned by: Service, and every call until it is
-// answered. Any thread.
+// Service::State holds everything that the calls and streams of one Service share. Each call and stream keeps
+// it alive, so it can outlive the Service. Thread-safe. Internal to src/service.
 #pragma once
 
 #include <atomic>
@@ -26,12 +26,14 @@ class Stream;
 
 struct Service::State {
   State(node::ChatNode& the_node, ServiceOptions the_options);
-  // A snapshot knows this session, which somebody uses.
+  // Called when a read snapshot has confirmed a caller's session. Caches the session's account, records the
+  // use of the session, and updates `format`.
   void knows(const chat::SessionHash& session, const chat::SessionInfo& info) {
     sessions.add(session, info.account);
     use->used(session, info);
     has_seen(info.format);
   }
+  // Raises `format` to `seen`, if `seen` is newer.
   void has_seen(chat::StateFormat seen) {
     for (auto known = format.load(); known < seen && !format.compare_exchange_weak(known, seen);) {
     }
@@ -52,11 +54,12 @@ struct Service::State {
   std::atomic<std::size_t> request_bytes_in_flight{0};
   const std::shared_ptr<AnswerBudget> answers =
       std::make_shared<AnswerBudget>(options.max_answer_bytes_in_flight);
-  std::atomic<chat::StateFormat> format = chat::StateFormat::first;  // the newest of any snapshot
+  // The newest state format that any read snapshot has shown.
+  std::atomic<chat::StateFormat> format = chat::StateFormat::first;
   std::atomic<bool> stopping{false};
 
   std::mutex streams_mutex;
-  std::vector<std::weak_ptr<Stream>> streams;  // some may be gone; swept when it has doubled
+  std::vector<std::weak_ptr<Stream>> streams;  // Expired entries are removed whenever the list has doubled.
   std::size_t streams_swept_at = 64;
   std::atomic<std::size_t> open_streams{0};
 };

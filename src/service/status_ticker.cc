@@ -45,7 +45,8 @@ void StatusTicker::run() {
     const bool goes_on = entry.tick();
     lock.lock();
     if (goes_on) {
-      // From now, not from `next`: a late ticker does not catch up by a burst.
+      // Schedule from the current time instead of from `next`, so that a delay does not cause a burst of
+      // ticks.
       due_.emplace(std::chrono::steady_clock::now() + entry.interval, std::move(entry));
     }
   }

@@ -1,6 +1,5 @@
-// StatusTicker: calls back at intervals, for streams that repeat themselves. One thread for all. Private to
-// service. Owned by: Service::State. Any thread adds; callbacks run on the ticker's thread and must not
-// block.
+// StatusTicker runs periodic callbacks for all WatchStatus streams on one thread. Any thread may add a
+// callback. Callbacks run on the ticker's thread and must not block. Internal to src/service.
 #pragma once
 
 #include <chrono>
@@ -19,9 +18,9 @@ class StatusTicker {
   StatusTicker(const StatusTicker&) = delete;
   StatusTicker& operator=(const StatusTicker&) = delete;
 
-  // `tick` is called every `interval` until it answers false.
+  // Calls `tick` every `interval` until it returns false.
   void add(std::chrono::milliseconds interval, std::move_only_function<bool()> tick);
-  // No tick is running or will come once it has returned.
+  // Joins the ticker's thread. No callback runs after this function has returned.
   void stop();
 
  private:

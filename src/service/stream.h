@@ -1,5 +1,6 @@
-// Stream: one server stream from its request to its end. Private to service. Owned by: the StreamHandle, and
-// whatever feeds it. Any thread; sends and the finish are brought into one order here.
+// Stream holds one server stream from its request to its end. The StreamHandle and the code that produces the
+// responses share ownership of it. Thread-safe: a mutex serializes send() and finish(). Internal to
+// src/service.
 #pragma once
 
 #include <atomic>
@@ -22,25 +23,27 @@ class Stream {
   [[nodiscard]] Service::State& service() const { return *state_; }
   [[nodiscard]] const std::string& authorization() const { return context_.authorization; }
   [[nodiscard]] bool is_operator() const { return context_.is_operator; }
-  [[nodiscard]] node::Deadline deadline() const;  // of what happens before the first response
+  [[nodiscard]] node::Deadline deadline() const;  // Applies only to the work before the first response.
 
-  // False: the stream is over; nothing is sent any more. One that does not take a message is finished with
-  // RESOURCE_EXHAUSTED.
+  // Sends a response, or returns false if the stream has ended. If the transport does not accept the
+  // response, ends the stream with RESOURCE_EXHAUSTED and returns false.
   [[nodiscard]] bool send(std::string message);
   [[nodiscard]] std::size_t waiting_messages();
   void finish(const base::Error& why);
 
-  // What the stream lives on, until it is closed: a subscription that comes too late is given up at once.
+  // Keeps the subscription that feeds this stream until close(). If the stream is already closed, the
+  // subscription is cancelled at once.
   void keep(std::unique_ptr<node::Subscription> subscription);
 
-  // The client has gone: nothing is sent any more, and the subscription ends. Not from inside send().
+  // Stops all output and cancels the subscription, because the client is gone. Must not be called from inside
+  // send().
   void close();
 
  private:
   std::shared_ptr<Service::State> state_;
   CallContext context_;
-  std::mutex mutex_;                  // held during calls to out_, never while a subscription is destroyed
-  std::shared_ptr<ReplyStream> out_;  // none: finished
+  std::mutex mutex_;  // Held during calls to out_, but never while a subscription is destroyed.
+  std::shared_ptr<ReplyStream> out_;  // Null once the stream is finished or closed.
   std::unique_ptr<node::Subscription> subscription_;
   bool closed_ = false;
 };

@@ -1,4 +1,4 @@
-// Watch: a session's events as a stream, fed by apply.
+// The handler of Watch, which streams an account's events to the client as the node applies them.
 #include <memory>
 #include <utility>
 #include <variant>
@@ -11,7 +11,8 @@
 namespace parley::service {
 namespace {
 
-// What programs that were written before rooms expect.
+// Returns true for the kinds of event that existed before rooms were added. Clients from that time expect no
+// others, so a watch receives only these unless it sets all_events.
 bool is_of_first_kinds(const chat::Event& event) {
   return (std::holds_alternative<chat::MessageSent>(event.what) && !event.room) ||
          std::holds_alternative<chat::MessagesRead>(event.what) ||
@@ -19,7 +20,8 @@ bool is_of_first_kinds(const chat::Event& event) {
          std::holds_alternative<chat::AccountGone>(event.what);
 }
 
-// The stream holds the subscription, which holds this: only a weak way back.
+// Passes a subscription's events to the stream. The stream owns the subscription, which owns this object, so
+// the pointer back to the stream is weak.
 class WatchFeed : public node::WatchSink {
  public:
   WatchFeed(std::weak_ptr<Stream> stream, chat::AccountId account, const chat::SessionHash& session,
@@ -86,7 +88,8 @@ void watch(const std::shared_ptr<Stream>& stream, const v1::WatchRequest& reques
   if (request.has_after_position()) {
     start.after = base::Position(request.after_position());
   }
-  // From what this node has applied: a watch serves a node that is cut off from its quorum, too.
+  // Check the session with a stale read, so that a watch also works on a node that is cut off from the
+  // majority.
   with_session(
       stream->service(), *session, stream->deadline(), true,
       [stream, wants_all = request.all_events(), start = std::move(start)](
