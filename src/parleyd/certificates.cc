@@ -84,7 +84,8 @@ std::expected<std::vector<std::string>, std::string> check_certificates(const Op
   } else if (const auto as_service = Certificates::open(options); !as_service) {
     const std::string why = "the user " + owner->name + ", who owns " + options.data_folder +
                             ", cannot start the node: " + as_service.error();
-    // If the owner cannot reach its own folder either, the service sees other paths, as in a container.
+    // If the owner cannot access even the data folder, the service probably sees different paths, as in a
+    // container. The failure is then only a warning.
     if (::access(options.data_folder.c_str(), X_OK) == 0) {
       return std::unexpected(why);
     }

@@ -1,5 +1,5 @@
-// Certificates: keeps a node's keyring up to date, and tells the log what an operator has to know of it.
-// Owned by: main. The main thread.
+// Certificates keeps a node's TLS keyring up to date, and logs certificate changes and problems for the
+// operator. Used only on the main thread.
 #pragma once
 
 #include <expected>
@@ -16,10 +16,11 @@ class Certificates {
  public:
   [[nodiscard]] static std::expected<Certificates, std::string> open(const Options& options);
 
-  // None: without --tls.
+  // Returns null if the node runs without --tls.
   [[nodiscard]] std::shared_ptr<const tls::Keyring> keyring() const { return keyring_; }
   [[nodiscard]] tls::CertificateProblem problem() const;
-  // Every second or so.
+  // Renews or reloads the certificates if necessary, and logs each new problem once. Call it about once a
+  // second.
   void look_after();
 
  private:
@@ -27,9 +28,9 @@ class Certificates {
   std::string told_;
 };
 
-// For check-config. Returns warnings, or the reason why the service cannot start or clients will reject it.
-// If root calls it for another user's data folder, the process becomes that user, to see what the service
-// sees.
+// Checks the certificates for `parleyd check-config`. Returns warnings, or an error if the service could not
+// start or clients would reject it. If root runs the check on another user's data folder, the process
+// switches to that user permanently, to test the service's access to the files.
 [[nodiscard]] std::expected<std::vector<std::string>, std::string> check_certificates(const Options& options);
 
 }  // namespace parley::parleyd

@@ -21,7 +21,8 @@ bool record_exists(const std::string& path) {
   return std::filesystem::exists(path, error);
 }
 
-// The places among the machine's settings where the record can be, best first.
+// Returns the record's possible paths in the TLS folder and beside the configuration file, in order of
+// preference.
 std::vector<std::string> record_paths_in_settings(const Options& options) {
   std::vector<std::string> paths;
   if (!options.tls_folder.empty()) {
@@ -48,7 +49,7 @@ std::vector<std::string> all_record_paths(const Options& options) {
   return paths;
 }
 
-// Nothing in this node's settings says that it belongs to a larger cluster.
+// Returns true if nothing in this node's settings shows that it belongs to a larger cluster.
 bool would_bootstrap_alone(const Options& options) { return options.cluster.size() == 1; }
 
 }  // namespace
@@ -59,7 +60,7 @@ ClusterMemory::ClusterMemory(const Options& options) : options_(options) {
   if (paths.empty()) {
     return;
   }
-  // A run as root may have left a copy in a place where the service cannot update it.
+  // Use the newest copy. A run as root may have left a stale copy that the service cannot update.
   found_path_ = *std::ranges::max_element(paths, {}, [](const std::string& path) {
     std::error_code ignored;
     return std::filesystem::last_write_time(path, ignored);
@@ -82,7 +83,7 @@ void ClusterMemory::decide() {
   std::erase_if(others, [this](const base::RecordedNode& node) { return node.id == options_.id; });
   const bool is_enrolled_only =
       std::ranges::any_of(others, [](const base::RecordedNode& node) { return node.id.is_none(); });
-  // Both flags ask for a new cluster, unless the old one still exists.
+  // --reset and --cluster both ask for a new cluster, unless the old one still exists.
   const bool may_start_over = options_.reset || options_.has_cluster_list;
   if (may_start_over && !(is_enrolled_only && would_bootstrap_alone(options_))) {
     for (const base::RecordedNode& node : others) {
@@ -97,7 +98,8 @@ void ClusterMemory::decide() {
   for (const base::RecordedNode& node : others) {
     guard_.rejoin.push_back(base::to_string(node.peer_address));
   }
-  // A single server at another address is a different server that shares these settings.
+  // A former single server refuses to start without its data. If the record names another address, it was
+  // written by a different server that shares these settings, and does not apply.
   if (others.empty() && (record_.empty() || record_.front().peer_address == options_.advertise_peer)) {
     guard_.refusal = refusal(found_path_ + " shows that this machine has run a chat before");
   }
@@ -154,8 +156,8 @@ void ClusterMemory::update(const node::NodeStatus& status) {
   }
 }
 
-// Updates every existing copy, so that none goes stale, or else creates one in the first place that allows
-// it.
+// Updates every existing copy of the record, so that no copy goes stale. If no copy can be updated, creates
+// one at the first writable path. Returns false if nothing was written.
 bool ClusterMemory::store() const {
   const auto write = [this](const std::string& path) {
     return base::write_membership_record(path, record_).has_value();
@@ -167,7 +169,8 @@ bool ClusterMemory::store() const {
   if (is_stored || std::ranges::any_of(record_paths_in_settings(options_), write)) {
     return true;
   }
-  // A single server that is started with flags alone leaves nothing behind but its data folder.
+  // Write beside the data folder only for a member of a larger cluster. A single server that is configured by
+  // flags alone should create nothing outside its data folder.
   return would_bootstrap_alone(options_) && record_.size() > 1 && write(record_path_beside_data(options_));
 }
 

@@ -1,6 +1,6 @@
-// ClusterMemory: keeps this machine's membership record (base/membership_record.h) up to date, and derives
-// from the record what the node may do if its data folder is empty (docs/protocol.md, rule 1). Used by the
-// main thread only, because it writes and syncs files.
+// MembershipRecorder keeps this machine's membership record (base/membership_record.h) up to date. It also
+// derives from the record what the node may do if its data folder is empty (docs/protocol.md, rule 1). Used
+// only on the main thread, because it writes and syncs files.
 #pragma once
 
 #include <string>
@@ -18,9 +18,10 @@ class ClusterMemory {
   // Reads the record, if there is one. `options` must outlive this object.
   explicit ClusterMemory(const Options& options);
 
+  // Returns the restrictions on bootstrapping that follow from the record.
   [[nodiscard]] const node::BootstrapGuard& guard() const { return guard_; }
-  // For a node without data: logs why it does not bootstrap. Returns false if the guard does not hold it
-  // back.
+  // Logs why a node without data waits instead of bootstrapping. Returns false, and logs nothing, if the
+  // guard does not make the node wait.
   [[nodiscard]] bool explain_wait() const;
   // Rewrites the record if the members or their addresses have changed.
   void update(const node::NodeStatus& status);
@@ -31,7 +32,7 @@ class ClusterMemory {
   [[nodiscard]] bool store() const;
 
   const Options& options_;
-  std::string found_path_;  // empty: there was no record at the start
+  std::string found_path_;  // The record's path, or empty if there was no record at startup.
   base::MembershipRecord record_;
   node::BootstrapGuard guard_;
 };

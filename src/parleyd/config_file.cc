@@ -79,7 +79,7 @@ std::expected<std::string, std::string> read_bytes(const std::string& path) {
   return bytes;
 }
 
-// The file as TOML wants it, however an editor has saved it: without a byte order mark, lines end in \n.
+// Reads the file, removes a byte order mark and converts line endings to \n. Fails unless the file is UTF-8.
 std::expected<std::string, std::string> read_text(const std::string& path) {
   auto bytes = read_bytes(path);
   if (!bytes) {
@@ -105,7 +105,7 @@ std::expected<std::string, std::string> read_text(const std::string& path) {
   return text;
 }
 
-// The first `count` lines; at least one.
+// Returns the first `count` lines of `text`, and always at least one.
 std::vector<std::string_view> lines_up_to(std::string_view text, std::uint32_t count) {
   std::vector<std::string_view> lines;
   do {
@@ -116,7 +116,7 @@ std::vector<std::string_view> lines_up_to(std::string_view text, std::uint32_t c
   return lines;
 }
 
-// What stands before the `=` of a line, or what somebody took for it.
+// Returns the text before the line's `=`. A colon or a quote also ends the key, in case the `=` was mistyped.
 std::string_view key_in(std::string_view line) {
   return base::trimmed(line.substr(0, line.find_first_of("=:\"'")));
 }
@@ -134,7 +134,8 @@ std::string must_be(const Key& key) {
   return {};
 }
 
-// What people write who do not know TOML, in the last of `lines`, at which reading ended.
+// Explains a syntax error in the last of `lines`. Recognizes mistakes that are common among people who do not
+// know TOML, and otherwise returns the parser's own message.
 std::string explain(const std::vector<std::string_view>& lines, std::string_view parser_says) {
   const std::string_view line = lines.back();
   for (const char* quote : {"“", "”", "„", "‘", "’", "«", "»"}) {
@@ -180,7 +181,8 @@ std::string unknown_key(std::string_view key) {
          (meant ? "; did you mean " + quoted(*meant) + "?" : "; there are " + all);
 }
 
-// As the flag's value would be written; nothing: a "no". The error says what the value must be.
+// Returns the value as it would be written on the command line, or nullopt for a boolean that is false. The
+// error says what kind of value the key needs.
 std::expected<std::optional<std::string>, std::string> text_of(const Key& key, const toml::node& value) {
   if (key.kind == Kind::text && value.is_string()) {
     if (value.as_string()->get().empty()) {
@@ -188,7 +190,8 @@ std::expected<std::optional<std::string>, std::string> text_of(const Key& key, c
     }
     return value.as_string()->get();
   }
-  // 0x10 is a number of TOML, and nobody's for a node.
+  // Accept only decimal integers. TOML also allows forms such as 0x10, which are unlikely to be intended
+  // here.
   if (key.kind == Kind::number && value.is_integer() &&
       value.as_integer()->flags() == toml::value_flags::none) {
     return std::to_string(value.as_integer()->get());

@@ -1,4 +1,4 @@
-// The configuration file of parleyd: TOML, the flags' names as keys. Owned by: nobody. One thread.
+// Reads parleyd's configuration file. The file is in TOML, and its keys are the names of the flags.
 #pragma once
 
 #include <expected>
@@ -8,8 +8,8 @@
 
 namespace parley::parleyd {
 
-// The error names the file, the line where there is one, and what is wrong there. A file that sets nothing is
-// one, too: a copy that failed must not found a cluster of one.
+// An error names the file, the line if known, and the problem. A file that sets nothing is also an error,
+// because a file left empty by a failed copy must not make the node bootstrap a single-node cluster.
 [[nodiscard]] std::expected<Settings, std::string> read_config_file(const std::string& path);
 
 }  // namespace parley::parleyd

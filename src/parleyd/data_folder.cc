@@ -22,8 +22,8 @@ namespace {
 
 namespace fs = std::filesystem;
 
-// With what SQLite keeps beside a state, and those that were moved aside: "state.db-wal",
-// "state-2.db.of-lost-log-0".
+// Returns true if a node creates entries of this name in its data folder. That includes SQLite's companion
+// files, such as "state.db-wal", and states that were moved aside, such as "state-2.db.of-lost-log-0".
 bool is_in_data_folder(const std::string& name) {
   constexpr std::string_view kEnd = ".db";
   const std::size_t end = name.find(kEnd);
@@ -34,8 +34,9 @@ bool is_in_data_folder(const std::string& name) {
 }
 bool is_in_log(const std::string& name) { return wal::parse_segment_file_name(name).has_value(); }
 
-// Stays, and is no reason to refuse: what file systems, desktops and servers put into every folder or the
-// root of every volume; the lock, which is held meanwhile; and data that was set aside earlier.
+// Returns true for an entry that is left in place and does not prevent emptying the folder. These are the
+// entries that file systems, desktops and file servers create by themselves, the lock file, which is held
+// during the operation, and data that was set aside earlier.
 bool is_nobodys(const std::string& name) {
   constexpr std::string_view kNames[] = {"lock",
                                          "lost+found",
@@ -63,7 +64,8 @@ bool is_nobodys(const std::string& name) {
          std::ranges::any_of(kBeginnings, [&](std::string_view begin) { return name.starts_with(begin); });
 }
 
-// What `folder` holds of a node; the error names the first that is somebody else's.
+// Lists the entries of `folder`, except for the ignored ones. Fails at the first entry that `is_ours`
+// rejects.
 std::expected<std::vector<fs::path>, std::string> list(
     const fs::path& folder, const std::function<bool(const std::string&)>& is_ours) {
   std::error_code error;
@@ -86,8 +88,8 @@ std::expected<std::vector<fs::path>, std::string> list(
 }
 
 struct NodeEntries {
-  std::unique_ptr<wal::FolderLock> lock;  // keeps other processes out while the entries are removed
-  std::vector<fs::path> paths;            // in the order in which to remove them
+  std::unique_ptr<wal::FolderLock> lock;  // Keeps other processes out while the entries are removed.
+  std::vector<fs::path> paths;            // In the order in which they must be removed.
 };
 
 std::expected<NodeEntries, std::string> lock_node_entries(wal::FileSystem& files, const std::string& path) {
@@ -111,9 +113,10 @@ std::expected<NodeEntries, std::string> lock_node_entries(wal::FileSystem& files
     if (!segments) {
       return std::unexpected(std::move(segments).error());
     }
-    // The folder of the log stays: it is what is locked.
+    // Keep the log folder itself, because the lock is held on it.
     std::erase(*entries, log);
-    // The oldest first: what a power failure leaves has no beginning, and is no shorter log.
+    // Remove the oldest segments first. If the power fails midway, the remaining log lacks its beginning and
+    // cannot be mistaken for a valid, shorter log.
     std::ranges::sort(*segments);
     entries->insert(entries->begin(), segments->begin(), segments->end());
   }
@@ -122,7 +125,7 @@ std::expected<NodeEntries, std::string> lock_node_entries(wal::FileSystem& files
     if (!shelves) {
       return std::unexpected(shelves.error());
     }
-    std::erase(*entries, store);  // it may be a disk of its own, or a link to one
+    std::erase(*entries, store);  // Keep the blob folder itself: it may be a mount point or a symlink.
     entries->insert(entries->end(), shelves->begin(), shelves->end());
   }
   if (error) {
@@ -162,7 +165,7 @@ std::expected<std::string, std::string> set_data_folder_aside(wal::FileSystem& f
   const auto is_blob = [store = fs::path(path) / blobs::kFolder](const fs::path& entry) {
     return entry.parent_path() == store;
   };
-  std::ranges::rotate(paths, std::ranges::find_if(paths, is_blob));  // they are listed last
+  std::ranges::rotate(paths, std::ranges::find_if(paths, is_blob));  // The blobs are last in the list.
   const auto aside = move_aside(files, path, paths);
   if (!aside) {
     return std::unexpected(aside.error());
@@ -182,8 +185,8 @@ std::uint64_t file_system_type(const std::string& path) {
 }
 
 std::optional<std::string> shared_folder_warning(const std::string& path, std::uint64_t type) {
-  // None is refused: most are mounted once. FUSE and 9p are sshfs and GlusterFS, and a virtual machine's
-  // disk.
+  // These file systems cause only a warning, because usually just one machine mounts them. FUSE is listed
+  // because of sshfs and GlusterFS, and 9p because virtual machines use it for their disks.
   constexpr std::pair<std::uint64_t, std::string_view> kShared[] = {
       {0x6969, "NFS"},      {0x517b, "SMB"},           {0xff534d42, "SMB"},  {0xfe534d42, "SMB"},
       {0x00c36400, "Ceph"}, {0x0bd00bd0, "Lustre"},    {0x01161970, "GFS2"}, {0x7461636f, "OCFS2"},

@@ -1,4 +1,4 @@
-// The data folder before the node opens it. Owned by: nobody. One thread.
+// Inspects and empties a data folder from outside the node. The functions block the calling thread.
 #pragma once
 
 #include <cstdint>
@@ -10,24 +10,25 @@
 
 namespace parley::parleyd {
 
-// Removes what a node keeps in `path`, for --reset. A folder that another process works on, or that holds
-// anything else, is left as it is, and the error names what: it may be somebody's home.
+// Deletes the node's data in `path`, for --reset. Deletes nothing and returns an error if another process is
+// using the folder, or if the folder contains an unrelated file. Such a folder could be a user's home folder.
 [[nodiscard]] std::expected<void, std::string> empty_data_folder(wal::FileSystem& files,
                                                                  const std::string& path);
 
-// Empties the folder in the same way, but moves the data into a new subfolder. Returns that subfolder's path,
-// or an empty string if there was no data.
+// Like empty_data_folder(), but moves the data into a new subfolder instead of deleting it. Returns that
+// subfolder's path, or an empty string if there was no data.
 [[nodiscard]] std::expected<std::string, std::string> set_data_folder_aside(wal::FileSystem& files,
                                                                             const std::string& path);
 
-// The kind of file system, as statfs() tells it; 0: it does not.
+// Returns the file system's magic number from statfs(), or 0 if the call fails.
 [[nodiscard]] std::uint64_t file_system_type(const std::string& path);
 
-// For a warning: other machines may have this folder, too, and it depends on the mount whether the node's
-// lock reaches them. Nothing: it is this machine's own.
+// Returns a warning if `type` is a file system that other machines can also mount, and nullopt otherwise. On
+// such a file system, the mount options decide whether the node's lock keeps other machines out.
 [[nodiscard]] std::optional<std::string> shared_folder_warning(const std::string& path, std::uint64_t type);
 
-// Whether the folder has neither a log nor a note that its node is about to rejoin a cluster.
+// Returns true if the folder has neither a log nor the marker file of a node that is about to rejoin a
+// cluster.
 [[nodiscard]] bool is_unused_data_folder(const std::string& path);
 
 }  // namespace parley::parleyd

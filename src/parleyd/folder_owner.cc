@@ -26,7 +26,8 @@ std::optional<FolderOwner> other_owner_of(const std::string& folder) {
                      .name = account != nullptr ? account->pw_name : std::to_string(about.st_uid)};
 }
 
-// Unlike a chown afterwards, this leaves no file of root's behind if the process is killed.
+// Uses setfsuid() instead of calling chown() afterwards, so that no root-owned file remains if the process is
+// killed.
 void create_files_as_owner_of(const std::string& data_folder) {
   const auto owner = other_owner_of(data_folder);
   struct stat log{};

@@ -19,7 +19,7 @@ namespace {
 constexpr auto kLastLinesLimit = std::chrono::milliseconds(2'000);
 constexpr std::string_view kLoggerName = "parleyd";
 
-// With the priority of syslog in front, by which the journal colours and filters.
+// Prefixes each line with its syslog priority, which the systemd journal uses for colouring and filtering.
 class JournalFormatter final : public spdlog::formatter {
  public:
   void format(const spdlog::details::log_msg& message, spdlog::memory_buf_t& line) override {
@@ -50,7 +50,7 @@ std::string lost_lines(std::uint64_t lost) {
                    : fmt::format("{} lines of the log were lost: nobody took them", lost);
 }
 
-// Its mutex guards the formatter, and keeps lines in the order of their times.
+// The spdlog sink that feeds the writer. Its mutex guards the formatter and keeps the lines in time order.
 class LogSink final : public spdlog::sinks::sink {
  public:
   explicit LogSink(std::shared_ptr<LogWriter> writer)
@@ -82,7 +82,7 @@ class LogSink final : public spdlog::sinks::sink {
 }  // namespace
 
 std::shared_ptr<LogWriter> make_log_writer(int file) {
-  // With a formatter of its own, which the thread that writes may need after everything else is gone.
+  // The callback owns a separate formatter, because the writer thread may outlive the logger.
   auto lost_line = [formatter = std::shared_ptr(make_formatter())](std::uint64_t lost) {
     return formatted(*formatter, {kLoggerName, spdlog::level::warn, lost_lines(lost)});
   };
@@ -92,7 +92,8 @@ std::shared_ptr<LogWriter> make_log_writer(int file) {
 std::shared_ptr<spdlog::logger> make_logger(std::shared_ptr<LogWriter> writer) {
   auto logger = std::make_shared<spdlog::logger>(std::string(kLoggerName), std::make_shared<LogSink>(writer));
   logger->flush_on(spdlog::level::critical);
-  // Of a line that cannot be made; spdlog's own handler writes to stderr by itself, and waits.
+  // Handles a line that cannot be formatted. spdlog's default handler writes directly to stderr, which can
+  // block.
   logger->set_error_handler([writer = std::move(writer)](const std::string& why) {
     writer->push("a line of the log failed: " + why + "\n");
   });

@@ -1,6 +1,5 @@
-// The log's lines on stderr, with date, milliseconds and level: what spdlog needs to hand them to a
-// LogWriter. Owned by: main, which makes it after prepare_process() and before all that has threads. Any
-// thread logs.
+// Sets up parleyd's diagnostic logging. spdlog formats each line with its time and level, and passes it to a
+// StderrLogWriter. Any thread may log.
 #pragma once
 
 #include <spdlog/logger.h>
@@ -13,10 +12,12 @@
 
 namespace parley::parleyd {
 
+// Installs the default logger. Its constructor starts a thread, so main() creates it after prepare_process(),
+// and before anything else that has threads.
 class LogLines {
  public:
   LogLines();
-  // Waits at most two seconds for lines that nobody has taken yet.
+  // Waits up to two seconds for queued lines to be written.
   ~LogLines();
   LogLines(const LogLines&) = delete;
   LogLines& operator=(const LogLines&) = delete;
@@ -27,8 +28,8 @@ class LogLines {
 
 [[nodiscard]] std::shared_ptr<LogWriter> make_log_writer(int file);
 
-// Nobody who logs waits; but for who logs a critical line, after which the process stops: at most two
-// seconds.
+// Returns a logger that does not block its callers. The exception is a critical line, which waits up to two
+// seconds to be written, because the process stops afterwards.
 [[nodiscard]] std::shared_ptr<spdlog::logger> make_logger(std::shared_ptr<LogWriter> writer);
 
 }  // namespace parley::parleyd

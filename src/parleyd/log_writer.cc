@@ -15,11 +15,11 @@
 namespace parley::parleyd {
 namespace {
 
-// Lines one after the other in a text whose room is used again: under a flood of lines nothing is allocated.
+// A batch of lines in one buffer. The buffer is reused, so that a flood of lines causes no allocations.
 struct Lines {
   std::string text;
-  std::vector<std::size_t> ends;
-  std::uint64_t lost = 0;  // behind the last of them
+  std::vector<std::size_t> ends;  // The offset in `text` at which each line ends.
+  std::uint64_t lost = 0;         // How many lines were dropped after the last one in `text`.
 
   [[nodiscard]] bool is_empty() const { return ends.empty() && lost == 0; }
   void clear() {
@@ -29,13 +29,13 @@ struct Lines {
   }
 };
 
-// False: the file cannot be written, now or ever.
+// Writes all of `text`, waiting as long as necessary. Returns false on a write error.
 bool write_all(int file, std::string_view text) {
   while (!text.empty()) {
     const ssize_t written = ::write(file, text.data(), text.size());
     if (written >= 0) {
       text.remove_prefix(static_cast<std::size_t>(written));
-    } else if (errno == EAGAIN) {  // somebody who shares it made it non-blocking
+    } else if (errno == EAGAIN) {  // Another user of the descriptor has made it non-blocking.
       pollfd waited{.fd = file, .events = POLLOUT, .revents = 0};
       ::poll(&waited, 1, -1);
     } else if (errno != EINTR) {
@@ -47,7 +47,8 @@ bool write_all(int file, std::string_view text) {
 
 }  // namespace
 
-// What the thread that writes works on, and owns together with the LogWriter: it may outlive that.
+// The state that the writer thread uses. The thread shares ownership, because it may outlive the
+// StderrLogWriter.
 class LogWriter::Queue {
  public:
   explicit Queue(LogWriterOptions options)
@@ -59,7 +60,7 @@ class LogWriter::Queue {
   void push(std::string_view line);
   [[nodiscard]] bool wait_until_written(std::chrono::milliseconds limit);
   [[nodiscard]] bool end(std::chrono::milliseconds limit);
-  // The thread's work: until the end, and all is written.
+  // The writer thread's main loop. Returns once stop() has been called and all lines are written.
   void run();
 
  private:
@@ -72,14 +73,15 @@ class LogWriter::Queue {
   const LogWriterOptions options_;
   const int file_;
   std::mutex mutex_;
-  std::condition_variable pushed_;   // or ended
-  std::condition_variable written_;  // all of it
+  std::condition_variable pushed_;   // Signalled by push() and stop().
+  std::condition_variable written_;  // Signalled when no lines are left to write.
   Lines waiting_;
-  Lines taken_;  // of the thread that writes: changed with the mutex, read by that thread without
+  // The lines being written. The writer thread changes them under the mutex, but reads them without it.
+  Lines taken_;
   bool is_writing_ = false;
   bool ended_ = false;
   bool finished_ = false;
-  std::uint64_t untold_ = 0;  // lost lines that no line has told of yet; that thread's own
+  std::uint64_t untold_ = 0;  // Dropped lines not yet reported. Used only by the writer thread.
 };
 
 bool LogWriter::Queue::has_room(std::size_t bytes) const {
@@ -93,7 +95,8 @@ void LogWriter::Queue::push(std::string_view line) {
     if (ended_) {
       return;
     }
-    // Once one is lost, so are those after it until the thread has come that far, and tells so there.
+    // After one line is dropped, later lines are dropped too until the writer thread takes this batch. The
+    // gap is then contiguous, and its report appears at the right point in the output.
     if (waiting_.lost > 0 || !has_room(line.size())) {
       ++waiting_.lost;
     } else {
@@ -147,7 +150,7 @@ void LogWriter::Queue::write(std::string_view line) {
   }
 }
 
-// Line by line: what others write to the same file comes between lines, not into one.
+// Writes each line with its own system call, so that other output to the same file cannot land inside a line.
 void LogWriter::Queue::write_taken() {
   const std::string_view text = taken_.text;
   std::size_t begin = 0;

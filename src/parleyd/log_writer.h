@@ -1,7 +1,8 @@
-// LogWriter: the lines of the log on their way to stderr, so that nobody who logs waits for who reads them: a
-// terminal that is stopped, a pipe that is full. A bounded queue, "log lines", in front of one thread that
-// writes. What finds no room is lost, and a line says how many were. Owned by: the logger and LogLines. push,
-// wait_until_written: any thread; end: that of LogLines.
+// StderrLogWriter writes diagnostic log lines from a bounded queue, on its own thread. A thread that logs
+// therefore never blocks, even if stderr is a paused terminal or a full pipe. When the queue is full, new
+// lines are dropped, and a later line reports how many.
+//
+// Any thread may call push() and wait_until_written(). Only the owner's thread may call stop().
 #pragma once
 
 #include <chrono>
@@ -16,29 +17,30 @@
 namespace parley::parleyd {
 
 struct LogWriterOptions {
-  int file = -1;  // a copy of it is kept open as long as the writer may write
-  // Of what is on its way: in the queue and being written.
+  int file = -1;  // The descriptor to write to. The writer keeps its own duplicate open.
+  // These limits cover both the queued lines and the lines that are being written.
   std::size_t max_lines = 8'192;
   std::size_t max_bytes = 4'194'304;
-  // What to write, with its end of line, where so many lines were lost.
+  // Returns the line, including its newline, that reports a number of dropped lines.
   std::function<std::string(std::uint64_t lost)> lost_line;
 };
 
 class LogWriter {
  public:
   explicit LogWriter(LogWriterOptions options);
-  ~LogWriter();  // waits for nobody: see end()
+  ~LogWriter();  // Calls stop() without waiting for queued lines.
   LogWriter(const LogWriter&) = delete;
   LogWriter& operator=(const LogWriter&) = delete;
 
-  // `line` has its end of line. Never waits.
+  // Queues `line`, which must include its newline. Never waits for the output.
   void push(std::string_view line);
 
-  // True: nothing is on its way. False: that is not so after `limit`.
+  // Waits until all queued lines have been written. Returns false if `timeout` expires first.
   [[nodiscard]] bool wait_until_written(std::chrono::milliseconds limit);
 
-  // Takes no more lines, and waits for those on their way. False: they were not taken within `limit`; the
-  // thread, which may hang in a write for ever, is left to itself with all that it needs.
+  // Stops accepting lines and waits for the queued ones to be written. Returns false if `timeout` expires
+  // first. The writer thread, which may be blocked in write() forever, is then detached and keeps the queue
+  // alive.
   bool end(std::chrono::milliseconds limit);
 
  private:

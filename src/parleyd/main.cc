@@ -1,4 +1,5 @@
-// parleyd: one node of a Parley cluster.
+// The main program of parleyd, which runs one node of a Parley cluster. It creates and connects the node's
+// parts, runs until it is stopped, and shuts the parts down in order.
 #include <fmt/format.h>
 #include <google/protobuf/stubs/logging.h>
 #include <spdlog/spdlog.h>
@@ -46,7 +47,8 @@ namespace parley::parleyd {
 namespace {
 
 constexpr int kCannotStart = 1;
-constexpr auto kGrace = std::chrono::milliseconds(2'000);  // for calls under way when the node stops
+// How long calls in progress may continue when the node stops.
+constexpr auto kGrace = std::chrono::milliseconds(2'000);
 
 node::ReplicaOptions replica_options(const Options& options, const ClusterMemory& memory,
                                      std::shared_ptr<gateway::Loop> loop) {
@@ -73,7 +75,7 @@ node::ReplicaOptions replica_options(const Options& options, const ClusterMemory
 service::ServiceOptions service_options(gateway::Metrics& metrics) {
   service::ServiceOptions options;
   options.version = base::version();
-  // Half of the cores at most: passwords must not starve everybody's messages.
+  // Use at most half of the cores, so that password hashing cannot starve message traffic.
   options.password_threads = std::clamp<std::size_t>(std::thread::hardware_concurrency() / 2, 1, 4);
   options.on_answer = [&metrics](const service::MethodInfo& method, base::Code code,
                                  std::chrono::nanoseconds took) { metrics.on_answer(method, code, took); };
@@ -85,18 +87,21 @@ int fail(const std::string& why) {
   return kCannotStart;
 }
 
-// What the main thread does while the node runs.
+// The main thread's work while the node runs. Once a second, it refreshes the certificates and feeds
+// systemd's watchdog.
 class Rounds {
  public:
   Rounds(const node::ChatNode& node, gateway::Loop& loop, Certificates& certificates)
       : node_(node), loop_(loop), certificates_(certificates) {}
 
-  // As wait_for_stop().
+  // Runs the tasks if they are due, then waits up to `timeout` for a stop signal. Returns the signal, if one
+  // arrived.
   [[nodiscard]] std::optional<int> wait(std::chrono::milliseconds limit) {
     if (const auto now = std::chrono::steady_clock::now(); now >= next_) {
       next_ = now + std::chrono::seconds(1);
       certificates_.look_after();
-      // Only while the thread of connections and consensus gets round to something.
+      // Feed the watchdog only if the network thread has run the task that was posted last time. systemd then
+      // notices if that thread hangs.
       if (has_turned_->exchange(false)) {
         const auto reasons = node::why_not_ready(node_.status());
         tell_manager_alive(reasons.empty() ? "ready" : reasons.front());
@@ -114,8 +119,9 @@ class Rounds {
   std::shared_ptr<std::atomic<bool>> has_turned_ = std::make_shared<std::atomic<bool>>(true);
 };
 
-// "ready" once it has a cluster; until then for whom it waits. Returns the signal that ends the node;
-// nothing: the node wants to end (why_it_ends).
+// Logs what the node is waiting for until it has a cluster, then logs "ready" and keeps the membership record
+// up to date. Returns the signal that stops the node, or nullopt if the node must stop because it was removed
+// or has to start over with an empty log.
 std::optional<int> tell_when_ready(const node::ChatNode& node, const Options& options, ClusterMemory& memory,
                                    Rounds rounds) {
   constexpr std::chrono::milliseconds kLookForCluster(20);
@@ -161,7 +167,8 @@ std::string why_it_ends(std::optional<int> signal, const node::NodeStatus& statu
                            : "it begins anew, since its log has lost what the others have";
 }
 
-// Whether every machine that has this name finds itself by it; known soon, or not at all.
+// Returns true if `host` resolves only to loopback addresses. Returns false if the lookup takes over a
+// second.
 bool leads_to_itself(const std::string& host) {
   constexpr std::chrono::seconds kPatience(1);
   const auto found = base::HostFinder().find(host, std::chrono::steady_clock::now() + kPatience);
@@ -170,7 +177,8 @@ bool leads_to_itself(const std::string& host) {
          });
 }
 
-// None, where the data folder's file system has no sockets: the node can do without.
+// Returns null if the socket cannot be created, for example because the data folder's file system does not
+// support sockets. The node can run without it.
 std::unique_ptr<gateway::AdminSocket> open_admin_socket(const Options& options, gateway::Gateway& gateway) {
   auto admin = gateway::AdminSocket::listen(options.data_folder, gateway);
   if (!admin) {
@@ -229,8 +237,9 @@ int check_config(const Options& options) {
   return 0;
 }
 
-// Outermost first when it stops: no new calls, then the node, then its connections. The exit code; nothing:
-// it is to start again.
+// Runs the node until it stops. Returns the exit code, or nullopt if the process must restart itself.
+// Shutdown goes from the outside in: first client calls end, then the replica stops, then the peer
+// connections close.
 std::optional<int> run(const Options& options) {
   for (const std::string& warning : warnings_about(options)) {
     spdlog::warn("{}", warning);
@@ -243,7 +252,7 @@ std::optional<int> run(const Options& options) {
                                        .takes_clear_too = options.insecure};
   const auto metrics = std::make_unique<gateway::Metrics>(base::version());
   const auto files = wal::make_posix_file_system();
-  // Before anything is founded or changed.
+  // Bind the ports first, so that a bad address is reported before the node bootstraps or changes its data.
   const auto loop = std::make_shared<gateway::Loop>();
   loop->start();
   const std::shared_ptr<void> after_all_others(nullptr, [&loop](void*) { loop->stop(); });
@@ -258,7 +267,7 @@ std::optional<int> run(const Options& options) {
   }
   auto transport = gateway::PeerTransport::listen({.listen = options.peer, .encryption = encryption}, loop);
   if (!transport) {
-    // Started without --id, or on another machine than it is listed with.
+    // In a cluster, the likely cause is a missing --id, or that --cluster lists another machine for this id.
     return fail(transport.error() +
                 (options.cluster.size() > 1
                      ? fmt::format("; --cluster lists it for node {}: is --id right?", options.id.value())
@@ -296,7 +305,7 @@ std::optional<int> run(const Options& options) {
   (*gateway)->stop(kGrace);
   (*replica)->stop();
   (*transport)->stop();
-  loop->stop();  // tasks that are still queued refer to the node and the service
+  loop->stop();  // The loop must stop first, because its queued tasks refer to the node and the service.
   service.reset();
   spdlog::info("stopped");
   return starts_again ? std::nullopt : std::optional(0);
@@ -331,7 +340,8 @@ int main(int argc, char** argv) {
   {
     const parley::parleyd::LogLines log_lines;
     parley::base::use_system_names();
-    google::protobuf::SetLogHandler(nullptr);  // a request that does not parse is told to whoever sent it
+    // Silence protobuf: a malformed request is reported to the client that sent it.
+    google::protobuf::SetLogHandler(nullptr);
     if (const auto exit_code = parley::parleyd::run(*options)) {
       return *exit_code;
     }

@@ -34,7 +34,7 @@ std::optional<wal::Recovered> read_log(wal::FileSystem& files, const std::string
     return wal::parse_segment_file_name(name).has_value();
   };
   if (!names || std::ranges::none_of(*names, is_segment)) {
-    return std::nullopt;  // opening would create a log
+    return std::nullopt;  // Log::open() would create a new log.
   }
   auto opened = wal::Log::open(files, folder, {.seed = std::random_device()(), .prepares_in_thread = false});
   return opened ? std::optional(std::move(opened->recovered)) : std::nullopt;
@@ -50,8 +50,8 @@ StoredState read_state(const std::string& path) {
           .addresses = (*reader)->nodes().value_or(std::vector<chat::NodeAddresses>())};
 }
 
-// A node answers a TLS handshake even if it does not use TLS. A frozen process, or a port forwarder with no
-// node behind it, only accepts the connection.
+// Sends a TLS handshake, to which a node responds even if it does not use TLS. Connecting is not enough: a
+// frozen process, or a port forwarder with no node behind it, also accepts the connection.
 bool peer_port_answers(const base::Address& address) {
   auto line = tls::Line::connect(address, std::chrono::steady_clock::now() + kProbeTimeout);
   if (!line) {
@@ -97,7 +97,8 @@ ProbedMember probe_member(const raft::Member& member, const StoredState& stored,
   } else {
     probed.state = MemberState::running;
     probed.accepts_writes = base::find_metric(metrics, "parley_writable") == 1;
-    // A node's count of lacking chunks is complete only once the node is ready, so the count is read again.
+    // A node's count of missing chunks is complete only once the node is ready, so the metrics are fetched
+    // again after the readiness check.
     probed.is_healthy = base::find_metric(metrics, "parley_trouble") == 0 && reports_ready(*client) &&
                         base::find_metric(fetch_metrics(*client), "parley_lacking_chunks") == 0;
     probed.applied =
@@ -148,7 +149,7 @@ std::optional<ClusterProbe> probe_cluster(wal::FileSystem& files, const Options&
   std::vector<std::future<ProbedMember>> probes;
   for (const raft::Member& member : raft::all_members(probe.configuration)) {
     if (member.incarnation == probe.self.incarnation && member != probe.self) {
-      return std::nullopt;  // --id names another node than the folder's
+      return std::nullopt;  // The folder belongs to a different node than --id names.
     }
     if (member != probe.self) {
       probes.push_back(

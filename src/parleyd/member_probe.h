@@ -15,39 +15,40 @@
 namespace parley::parleyd {
 
 enum class MemberState : std::uint8_t {
-  unreachable,    // includes a member whose address is not known
-  other_cluster,  // the node at its address has been wiped or belongs to another cluster
-  unidentified,   // only its peer port answers, for example because a firewall blocks the client port
+  unreachable,    // Also used for a member whose address is unknown.
+  other_cluster,  // The node at the member's address has been wiped or belongs to another cluster.
+  unidentified,   // Only the peer port responds, for example because a firewall blocks the client port.
   running,
 };
 
 struct ProbedMember {
   raft::Member member;
-  std::string peer_address;  // empty if it is not known
+  std::string peer_address;  // Empty if unknown.
   MemberState state = MemberState::unreachable;
   // The remaining fields are set only for a running member.
   bool accepts_writes = false;
-  bool is_healthy = false;  // it reports no trouble and lacks no files
-  std::uint64_t applied = 0;
+  bool is_healthy = false;    // The member is ready, reports no problem and has all files.
+  std::uint64_t applied = 0;  // The last position that the member has applied.
 
   [[nodiscard]] bool answers() const { return state >= MemberState::unidentified; }
 };
 
 struct ClusterProbe {
-  raft::Configuration configuration;  // the newest in this node's log
+  raft::Configuration configuration;  // The newest configuration in this node's log.
   raft::Member self;
-  bool has_lost_log = false;  // this node cannot vote until it has been rebuilt
-  std::uint64_t applied = 0;  // by this node
+  bool has_lost_log = false;  // If true, this node cannot vote until it has been rebuilt.
+  std::uint64_t applied = 0;  // The last position that this node has applied.
   std::vector<ProbedMember> others;
 
-  // Whether the cluster works, or would work again once this node is started.
+  // Returns true if the cluster has a majority, or would have one again once this node is started.
   [[nodiscard]] bool has_majority() const;
-  // Returns a member that has everything that the cluster acknowledged, or null.
+  // Returns a member that holds all data that the cluster has acknowledged, or null if there is no such
+  // member.
   [[nodiscard]] const ProbedMember* complete_copy() const;
 };
 
-// Reads the members and their addresses from the data folder, and contacts them in parallel. It takes a few
-// seconds at most. Returns nothing if the folder has no readable log of this node, or is in use.
+// Reads the members and their addresses from the data folder, and contacts them in parallel. This takes a few
+// seconds at most. Returns nullopt if the folder has no readable log of this node, or is in use.
 [[nodiscard]] std::optional<ClusterProbe> probe_cluster(wal::FileSystem& files, const Options& options);
 
 }  // namespace parley::parleyd

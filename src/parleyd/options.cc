@@ -16,7 +16,7 @@ constexpr std::uint32_t kMaxNodeId = 1'000'000;
 constexpr std::uint32_t kMaxPriority = 1'000;
 
 template <class T>
-using Parsed = std::expected<T, std::string>;  // the error is for people
+using Parsed = std::expected<T, std::string>;  // The error is a message for the operator.
 
 struct Default {
   std::string_view key;
@@ -29,7 +29,8 @@ constexpr Default kDefaults[] = {{"id", "1"},
                                  {"http", "127.0.0.1:8080"},
                                  {"priority", "0"}};
 
-// What is not set has its default, or is empty.
+// Returns the setting `key`. If it is not set, the result holds its default, or empty text if it has no
+// default.
 Setting find(const Settings& settings, std::string_view key) {
   if (const auto found = settings.find(key); found != settings.end()) {
     return found->second;
@@ -43,7 +44,7 @@ std::unexpected<std::string> wrong(const Setting& setting, const std::string& wh
   return std::unexpected(setting.place + ": " + why);
 }
 
-// Decimal, whatever stands in front: 010 is ten, and 0x10 nothing.
+// Always parses in base 10, so "010" is ten and "0x10" is invalid.
 std::optional<std::uint32_t> parse_number(std::string_view text, std::uint32_t max) {
   text = base::trimmed(text);
   if (text.starts_with('+')) {
@@ -129,8 +130,8 @@ Parsed<std::vector<ListedPeer>> parse_cluster(std::string_view text) {
   return peers;
 }
 
-// The address of `key`; `otherwise` where it is not set. Other programs write every address of the machine as
-// *:8080 or :8080.
+// Returns the address in the setting `key`, or `fallback` if it is not set. Like other programs, parleyd
+// accepts *:8080 and :8080 for all addresses of the machine.
 Parsed<base::Address> address_of(const Settings& settings, std::string_view key,
                                  const base::Address& otherwise) {
   const Setting setting = find(settings, key);
@@ -158,7 +159,7 @@ Parsed<void> check_listening(const Settings& settings, const Options& options) {
       {"client", options.client}, {"peer", options.peer}, {"http", options.http}};
   for (const auto& [key, address] : listens) {
     for (const auto& [other_key, other] : listens) {
-      // Told of the one that somebody has set.
+      // If the operator set only one of the two conflicting settings, report the error for that one.
       const bool is_first =
           settings.contains(key) == settings.contains(other_key) ? key < other_key : settings.contains(key);
       if (key != other_key && is_first && are_one_place(address, other) && address.port != 0) {
@@ -235,7 +236,8 @@ Parsed<void> fill_join(const Settings& settings, Options& options) {
   return {};
 }
 
-// That the addresses to join are another's, and that their node finds this one.
+// Checks that no --join address is this node's own, and that the nodes at those addresses can connect back to
+// this node.
 Parsed<void> check_join(const Settings& settings, const Options& options) {
   const std::pair<std::string_view, const base::Address&> own[] = {
       {"client", options.client}, {"peer", options.peer}, {"http", options.http}};
@@ -256,7 +258,7 @@ Parsed<void> check_join(const Settings& settings, const Options& options) {
   return {};
 }
 
-// Reads the addresses; the error says which is wrong.
+// Parses the listen addresses and the advertised addresses, and fills in their defaults.
 Parsed<void> fill_addresses(const Settings& settings, Options& options) {
   base::Address own_peer{"127.0.0.1", 7701};
   const bool is_listed = !options.cluster.empty();
@@ -271,7 +273,7 @@ Parsed<void> fill_addresses(const Settings& settings, Options& options) {
               {"peer", options.peer, own_peer},
               {"http", options.http, own_peer},
               {"advertise-client", options.advertise_client, options.client},
-              // A listed address is how the others find this node: it stands unless another one is named.
+              // Peers dial the address in --cluster, so that address is the default for a listed node.
               {"advertise-peer", options.advertise_peer, is_listed ? own_peer : options.peer}};
   for (const auto& row : rows) {
     auto address = address_of(settings, row.key, row.otherwise);
@@ -307,7 +309,7 @@ Parsed<void> fill_addresses(const Settings& settings, Options& options) {
   return {};
 }
 
-// Which setting made this node listen there.
+// Returns the key of the setting that makes this node listen on `address`.
 std::string_view key_of(const base::Address& address, const Options& options) {
   return address == options.client ? "client" : address == options.http ? "http" : "peer";
 }
@@ -397,7 +399,8 @@ Parsed<Options> read_options(const Settings& settings) {
     return std::unexpected(std::move(checked).error());
   }
   auto listening = check_listening(settings, options);
-  // A node alone is called by nobody: then it is only told.
+  // No peer connects to a single node, so a wrong port in its --cluster list is only a warning, unless two
+  // listen addresses also conflict.
   if (settings.contains("cluster") && (options.cluster.size() > 1 || !listening)) {
     if (const auto slip = wrong_port_in_cluster(options)) {
       return wrong(find(settings, "cluster"), *slip);
@@ -445,7 +448,7 @@ std::vector<base::Address> exposed_addresses(const Options& options) {
 
 std::optional<std::string> wrong_port_in_cluster(const Options& options) {
   const auto self = std::ranges::find(options.cluster, options.id, &ListedPeer::id);
-  // Another address was named for the others; that of the list is then only tried beside it.
+  // If --advertise-peer names another address, peers dial that one too, so the listed address does no harm.
   if (self == options.cluster.end() || self->address != options.advertise_peer) {
     return std::nullopt;
   }

@@ -1,5 +1,5 @@
-// Options: what parleyd is told by its flags and its configuration file. Owned by: main, by value. One
-// thread.
+// Options holds parleyd's validated settings, from its flags and its configuration file. This header also
+// declares the checks for likely mistakes in the addresses.
 #pragma once
 
 #include <cstdint>
@@ -17,6 +17,7 @@
 
 namespace parley::parleyd {
 
+// One entry of the --cluster list.
 struct ListedPeer {
   base::NodeId id;
   base::Address address;
@@ -26,56 +27,62 @@ struct ListedPeer {
 struct Options {
   base::NodeId id{1};
   std::string data_folder = "parley-data";
-  base::Address client;  // where to listen
+  // The addresses on which this node listens.
+  base::Address client;
   base::Address peer;
   base::Address http;
-  base::Address advertise_client;  // what the others and the clients are told
+  // The addresses that this node announces to clients, peers and browsers.
+  base::Address advertise_client;
   base::Address advertise_peer;
   base::WebAddress advertise_http;
   std::vector<base::IpNetwork> proxies;
-  std::vector<ListedPeer> cluster;  // sorted by id, this node among them; empty: it joins another's
-  std::vector<base::Address> join;  // whoever is there takes this node in, if it has no data yet
+  std::vector<ListedPeer> cluster;  // Sorted by id, and includes this node. Empty with --join.
+  std::vector<base::Address> join;  // Peer addresses of the cluster to join if this node has no data yet.
   std::uint32_t priority = 0;
-  std::string tls_folder;        // empty: all is in clear
-  std::string certificate_file;  // the organisation's; empty: the node's own is shown
+  std::string tls_folder;  // Empty if the node does not use TLS.
+  // The operator's own certificate. If empty, the node presents one from the cluster's CA.
+  std::string certificate_file;
   std::string key_file;
   std::string restore_file;
-  std::string config_file;        // empty: none was named
-  bool has_cluster_list = false;  // `cluster` was given, and is not the default of this node alone
+  std::string config_file;  // Empty without --config.
+  // True if `cluster` was set explicitly, instead of defaulting to this node alone.
+  bool has_cluster_list = false;
   bool bootstrap = false;
   bool only_checks = false;
   bool reset = false;
   bool set_aside = false;
   bool recover_alone = false;
-  bool force = false;  // of recover_alone
+  bool force = false;  // Applies only to recover_alone.
   bool insecure = false;
 
   [[nodiscard]] bool takes_clear() const { return tls_folder.empty() || insecure; }
 };
 
-// `arguments` without the program's name. Reads the configuration file that they name.
+// Parses and validates the command line and the configuration file that it names. `arguments` excludes the
+// program's name.
 [[nodiscard]] std::expected<Options, Leave> parse_options(const std::vector<std::string>& arguments);
 
-// What of this listens where strangers may reach it, for a warning. Empty: nothing.
+// Returns the listen addresses that other machines can reach, which are all except the loopback addresses.
 [[nodiscard]] std::vector<base::Address> exposed_addresses(const Options& options);
 
-// That `--cluster` names the port of this node's clients or browsers, where other nodes are not heard.
-// Nothing: it does not.
+// Returns a message if this node's entry in --cluster names its client or HTTP port instead of its peer port.
+// Returns nullopt otherwise.
 [[nodiscard]] std::optional<std::string> wrong_port_in_cluster(const Options& options);
 
-// That this node listens for the others on another port than `--cluster` tells them: right only where
-// something passes it on. Nothing: it does not.
+// Returns a warning if this node's --peer port differs from the port of its entry in --cluster, which works
+// only with port forwarding. Returns nullopt otherwise.
 [[nodiscard]] std::optional<std::string> other_port_than_listed(const Options& options);
 
-// That other machines look for a node of `--cluster` at an address that every machine has for itself.
-// `is_own_name`: whether the name of a host leads to this machine alone, as /etc/hosts has it for its own on
-// Debian. Nothing: they do not.
+// Returns a warning if --cluster mixes loopback and other addresses, because other machines cannot reach a
+// node at a loopback address. Returns nullopt otherwise. `is_loopback_name` checks whether this node's host
+// name resolves only to loopback addresses, as a machine's own name does in Debian's /etc/hosts.
 [[nodiscard]] std::optional<std::string> unreachable_in_cluster(
     const Options& options, const std::function<bool(const std::string& host)>& is_own_name);
 
-// "node 1 with its data in …", with its addresses.
+// Returns text such as "node 1 with its data in …", followed by the node's listen addresses.
 [[nodiscard]] std::string describe_node(const Options& options);
-// "nodes 2, 3": all of the list but this one. Of a node that joins: where it asks.
+// Describes what a node without data is waiting for: the other nodes in --cluster ("nodes 2, 3"), or the
+// cluster at the --join addresses.
 [[nodiscard]] std::string describe_others(const Options& options);
 
 }  // namespace parley::parleyd

@@ -34,19 +34,20 @@ bool has_terminal() {
 
 void prepare_process() {
   umask(077);
-  prctl(PR_SET_NAME, "parleyd");  // "exe", where it has started itself again
+  prctl(PR_SET_NAME, "parleyd");  // After restart_process(), the name would otherwise be "exe".
   rlimit files{};
   if (getrlimit(RLIMIT_NOFILE, &files) == 0 && files.rlim_cur < files.rlim_max) {
     files.rlim_cur = files.rlim_max;
     setrlimit(RLIMIT_NOFILE, &files);
   }
   signal(SIGPIPE, SIG_IGN);
-  // Its terminal is closed: then it ends, as with Ctrl-C. A service hears it of who rotates log files.
+  // With a terminal, SIGHUP means that the terminal was closed, and stops the node like Ctrl-C. Without one,
+  // SIGHUP comes from log rotation tools and must not stop the node.
   if (!has_terminal()) {
     signal(SIGHUP, SIG_IGN);
   }
   const sigset_t signals = stop_signals();
-  pthread_sigmask(SIG_BLOCK, &signals, nullptr);  // threads begun later inherit it
+  pthread_sigmask(SIG_BLOCK, &signals, nullptr);  // Threads that start later inherit this mask.
 }
 
 int wait_for_stop() {

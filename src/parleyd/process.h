@@ -1,5 +1,4 @@
-// What a server asks of its process: signals, limits. Owned by: nobody. Called by main before any other
-// thread runs.
+// Process-wide setup for parleyd: signals, resource limits and restarting. Used only on the main thread.
 #pragma once
 
 #include <chrono>
@@ -7,17 +6,19 @@
 
 namespace parley::parleyd {
 
-// Files are this user's alone; as many open files as the system lets us have; a broken pipe is an error of a
-// write, not a signal; SIGTERM and SIGINT wait for wait_for_stop().
+// Makes new files private to this user, raises the limit on open files to the maximum, and ignores SIGPIPE.
+// Also blocks the stop signals, so that wait_for_stop_signal() receives them. Call this before any other
+// thread starts.
 void prepare_process();
 
-// Waits for SIGTERM or SIGINT, and says which. From then on a second one ends the process at once.
+// Waits for SIGTERM, SIGINT or SIGHUP, and returns the signal's number. A second signal then ends the process
+// at once.
 [[nodiscard]] int wait_for_stop();
-// No longer than `limit`; nothing: none came.
+// Like the overload above, but returns nullopt if no signal arrives within `timeout`.
 [[nodiscard]] std::optional<int> wait_for_stop(std::chrono::milliseconds limit);
 
-// The same program with the same arguments takes this process's place. Returns only if it cannot: an exit
-// code.
+// Replaces this process with a new run of the same program and arguments. Returns an exit code only if that
+// fails.
 [[nodiscard]] int start_again(char** arguments);
 
 }  // namespace parley::parleyd

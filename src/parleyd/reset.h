@@ -1,4 +1,4 @@
-// --reset and --set-aside: the two ways to empty a data folder.
+// Implements --reset and --set-aside, the two ways to empty a data folder.
 #pragma once
 
 #include <expected>

@@ -1,16 +1,17 @@
-// What systemd is told, where it has started this process; elsewhere nothing happens. Owned by: nobody. The
-// main thread.
+// Integration with systemd. The functions have no effect unless systemd started this process. Used only on
+// the main thread.
 #pragma once
 
 #include <string>
 
 namespace parley::parleyd {
 
-// It serves, and has not hung. Not that it has a majority: the first node of a cluster must not wait for the
-// others.
+// Reports the service as started, feeds the watchdog, and shows the first line of `status` in systemctl.
+// "Started" does not mean that the cluster has a majority, because starting the first node must not wait for
+// the others.
 void tell_manager_alive(const std::string& status);
 
-// What is written there goes to the journal, which has dates of its own.
+// Returns true if the descriptor `file` is connected to the systemd journal, which adds its own timestamps.
 [[nodiscard]] bool is_journal(int file);
 
 }  // namespace parley::parleyd

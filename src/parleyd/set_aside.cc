@@ -73,7 +73,7 @@ wal::DiskResult<void> move_entry(wal::FileSystem& files, const Path& from, const
     return done;
   }
   if (to.parent_path() != aside / blobs::kFolder) {
-    return move_by_copying(files, from, to);  // a log on its own disk, which is small enough to copy
+    return move_by_copying(files, from, to);  // The log is on a separate disk, and is small enough to copy.
   }
   done = link_to_blob_disk(files, aside);
   return done ? files.rename(from, to) : done;

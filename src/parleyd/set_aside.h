@@ -13,8 +13,8 @@ namespace parley::parleyd {
 
 inline constexpr std::string_view kSetAsidePrefix = "set-aside-";
 
-// `entries` are paths below `data_folder`, and are moved in the given order. Returns the new folder, which
-// can be used as --data. The data folder itself stays in place, because it may be a mount point. Blobs on a
+// Moves `entries`, which are paths below `data_folder`, in the given order. Returns the new folder, which can
+// be used as --data. The data folder itself stays in place, because it may be a mount point. Blobs on a
 // separate disk stay on that disk, and the new folder links to them.
 [[nodiscard]] std::expected<std::filesystem::path, std::string> move_aside(
     wal::FileSystem& files, const std::filesystem::path& data_folder,

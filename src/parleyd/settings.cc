@@ -72,10 +72,10 @@ void declare(CLI::App& app, Texts& texts, std::map<std::string, bool>& switches)
   app.set_version_flag("--version", version_line());
   app.footer(
       "parleyd check-config [OPTIONS] says whether settings and certificates are good, and starts nothing.");
-  app.allow_extras();                  // told in our words
-  app.option_defaults()->take_last();  // of a flag that stands twice
+  app.allow_extras();                  // read_settings() reports unknown arguments itself.
+  app.option_defaults()->take_last();  // If a flag is repeated, its last value counts.
   const auto add = [&](const Flag& flag) {
-    // Without a value: as an empty one, which is refused.
+    // Accept a flag without a value here. read_settings() sees it as empty and rejects it.
     return app.add_option(flag.name, texts[flag.name], flag.help)->type_name(flag.type)->expected(0, 1);
   };
   for (const Flag& flag : kFlags) {
@@ -118,7 +118,8 @@ std::expected<Settings, Leave> read_settings(const std::vector<std::string>& arg
       "parleyd");
   declare(app, texts, switches);
   try {
-    app.parse(std::vector<std::string>(arguments.rbegin(), arguments.rend()));  // it takes them from the end
+    // CLI11 expects them reversed.
+    app.parse(std::vector<std::string>(arguments.rbegin(), arguments.rend()));
   } catch (const CLI::CallForHelp&) {
     std::string help = app.help();
     help.erase(help.find_last_not_of('\n') + 1);
@@ -140,7 +141,7 @@ std::expected<Settings, Leave> read_settings(const std::vector<std::string>& arg
     if (given.empty()) {
       continue;
     }
-    // The last alone would count: a cluster of one, or a name that is not answered.
+    // Using only the last of several values could create a single-node cluster or leave a host name unserved.
     const bool differs = std::ranges::adjacent_find(given, std::not_equal_to()) != given.end();
     if (differs && (flag == "--cluster" || flag == "--join" || flag == "--proxies")) {
       return mistake(flag + " is given " + std::to_string(given.size()) +
@@ -151,14 +152,14 @@ std::expected<Settings, Leave> read_settings(const std::vector<std::string>& arg
       return mistake("--advertise-http is given " + std::to_string(given.size()) +
                      " times; browsers are told one address");
     }
-    // As where a script's variable is not set: it would be taken for the flag's absence, which means another
-    // thing.
+    // An empty value usually comes from an unset variable in a script. It must not be treated like an absent
+    // flag, which has a different meaning.
     if (text.empty()) {
       return mistake(flag + " is given without a value");
     }
     settings.insert_or_assign(flag.substr(2), Setting{text, flag});
   }
-  std::vector<std::string> refused;  // switches that the command line sets to "no"
+  std::vector<std::string> refused;  // Set to false on the command line, which overrides the file.
   for (const auto& [flag, is_set] : switches) {
     if (is_set) {
       settings.insert_or_assign(flag.substr(2), Setting{"true", flag});

@@ -1,5 +1,5 @@
-// Settings: what the flags and the configuration file say, as it was written, and where. Owned by: who reads
-// them, by value. One thread.
+// Reads the command line and merges it with the configuration file. The result holds each setting's unparsed
+// text and where it was written. parleyd/options.h validates the values.
 #pragma once
 
 #include <expected>
@@ -13,22 +13,23 @@ namespace parley::parleyd {
 
 struct Setting {
   std::string text;
-  std::string place;  // for mistakes: "--client", or "parleyd.toml, line 3: client"
+  std::string place;  // For error messages, such as "--client" or "parleyd.toml, line 3: client".
 };
 
-// By the flag's name without its dashes, which is also the key in the file. A "no" is not there.
+// The key is the flag's name without its dashes, which is also its key in the file. A boolean setting is
+// present only if it is true.
 using Settings = std::map<std::string, Setting, std::less<>>;
 
-// Not to run, but to say something and to leave.
+// A request to print `text` and exit instead of running the node.
 struct Leave {
-  int exit_code = 0;  // 0: help or version were asked for; 2: a mistake
+  int exit_code = 0;  // 0 for --help and --version, 2 for a usage error.
   std::string text;
 };
 
 [[nodiscard]] std::unexpected<Leave> mistake(std::string_view text);
 
-// `arguments` without the program's name. Reads the configuration file that they name; the flags go before
-// it.
+// Reads the flags and the configuration file that they name. Flags override the file. `arguments` excludes
+// the program's name.
 [[nodiscard]] std::expected<Settings, Leave> read_settings(const std::vector<std::string>& arguments);
 
 }  // namespace parley::parleyd

@@ -1,5 +1,5 @@
-// --recover-alone and --restore: a new cluster from what is left. Each prints what it does, and returns the
-// exit code. Owned by: nobody. The main thread.
+// Implements --recover-alone and --restore, which create a new cluster from one surviving node or from a
+// backup. Each function prints its progress and returns the exit code. Used only on the main thread.
 #pragma once
 
 #include "parleyd/options.h"
