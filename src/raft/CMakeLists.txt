@@ -1,6 +1,7 @@
-# A layer of Parley, and a library of its own, which needs src/base and fmt alone:
+# This folder is both a layer of Parley and a standalone library that depends only on src/base and fmt.
+# To build and test it by itself:
 #   cmake -S src/raft -B build/raft && cmake --build build/raft && ctest --test-dir build/raft
-# In another project: add_subdirectory(parley/src/raft), then link with parley_raft.
+# To use it in another project, call add_subdirectory(parley/src/raft) and link with parley_raft.
 if(NOT COMMAND parley_library)
   cmake_minimum_required(VERSION 3.25)
   project(parley_raft LANGUAGES CXX)

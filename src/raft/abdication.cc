@@ -5,7 +5,7 @@
 namespace parley::raft {
 namespace {
 
-// The voters that a leader is in touch with.
+// Returns the other voters that have responded within the election timeout.
 std::vector<PeerStatus> voters_in_touch(const Status& status) {
   std::vector<PeerStatus> voters = status.peers;
   std::erase_if(voters, [&](const PeerStatus& peer) {
@@ -17,13 +17,15 @@ std::vector<PeerStatus> voters_in_touch(const Status& status) {
 
 }  // namespace
 
-// Whoever was asked and does not lead an election timeout later may be ill itself: then it is another's turn.
-// While one of them catches up this node stays, since nobody else may be there to bring it what it lacks.
-// Otherwise they are left to elect as they can.
+// A target that has not taken over after an election timeout may be unhealthy itself, so the next voter is
+// tried. When all have been tried, another round begins if any voter is still catching up, because this node
+// may be the only one that has the missing entries. Otherwise this node steps down and leaves the election to
+// the others.
 std::optional<std::optional<Member>> Abdication::next(const Status& status, std::uint64_t now_ticks,
                                                       std::uint64_t patience_ticks,
                                                       const IsBetter& is_better) {
-  // With the very tick that ends the core's transfer, or the entries that wait would be proposed in between.
+  // The next handover must begin in the same tick in which the core abandons the previous one. Otherwise the
+  // core would accept the waiting proposals in between.
   if (!asked_.empty() && now_ticks - asked_since_ < patience_ticks) return std::nullopt;
   asked_since_ = now_ticks;
   const std::vector<PeerStatus> voters = voters_in_touch(status);

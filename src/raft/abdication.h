@@ -1,6 +1,6 @@
-// Abdication: how a leader that is not fit to lead gets rid of it (docs/protocol.md, rules 11 and 16): it
-// asks whoever is best, then one after the other while none takes over, or steps down. Private to
-// Stewardship. The core's thread.
+// StepDownProcedure decides how a leader that is no longer eligible gives up leadership (docs/protocol.md,
+// rules 11 and 16). The leader tries to hand over to each active voter in turn, starting with the best. If
+// none takes over, the leader steps down. Private to MembershipPolicy. Used only on the core's thread.
 #pragma once
 
 #include <cstdint>
@@ -14,21 +14,25 @@ namespace parley::raft {
 
 class Abdication {
  public:
-  // Whom to ask. None: nobody, step down. Nothing: wait, since one was asked a moment ago. `is_better`: of
-  // two that are in touch.
+  // Returns true if the first of two active voters would make a better leader than the second.
   using IsBetter = std::function<bool(const PeerStatus&, const PeerStatus&)>;
+  // Returns the next action, which is one of these:
+  //   - nullopt: wait, because the last handover began less than `timeout_ticks` ago.
+  //   - A member: hand over to that member.
+  //   - An empty inner optional: step down.
   [[nodiscard]] std::optional<std::optional<Member>> next(const Status& status, std::uint64_t now_ticks,
                                                           std::uint64_t patience_ticks,
                                                           const IsBetter& is_better);
-  // It is fit, or does not lead.
+  // Resets the procedure. Call this when the node is eligible again or is not the leader.
   void end() { asked_.clear(); }
 
  private:
-  // A little further than when the first of them was asked.
+  // Returns true if the peer's log has grown since the current round of attempts began, or if the peer was
+  // not an active voter then.
   [[nodiscard]] bool has_advanced(const PeerStatus& peer) const;
 
   std::vector<Member> asked_;
-  std::uint64_t asked_since_ = 0;  // the last of them
+  std::uint64_t asked_since_ = 0;  // The tick at which the latest handover began.
   std::vector<PeerStatus> at_first_question_;
 };
 

@@ -1,4 +1,5 @@
-// Who should lead, as far as nodes say it of themselves. Owned by: nobody, values. Any thread.
+// The information that nodes report about their own suitability as leader. MembershipPolicy and
+// RankedCampaign use it to choose a leader. The caller is responsible for exchanging it between nodes.
 #pragma once
 
 #include <cstdint>
@@ -9,12 +10,12 @@
 
 namespace parley::raft {
 
-// What a node says of itself. Who is not known has said nothing against it.
+// One node's report about itself. A node that has not reported counts as suitable, with priority 0.
 struct Candidacy {
-  std::uint32_t priority = 0;  // Config::priority; the higher leads
-  bool is_fit = true;          // Fitness::is_fit
-  // Its disk has room, and its state is whole. Who is not leads only where nobody is. None: this leader has
-  // not heard it yet.
+  std::uint32_t priority = 0;  // Config::priority. The highest priority should lead.
+  bool is_fit = true;          // The result of LeaderEligibility::is_fit().
+  // True if the node has enough free disk space and an intact state. A node that is not sound leads only if
+  // no node is sound. Empty if the current leader has not received this value yet.
   std::optional<bool> is_sound{};
   bool operator==(const Candidacy&) const = default;
 };
@@ -30,11 +31,13 @@ using Candidacies = std::map<NodeId, Candidacy>;
   return candidacy == candidacies.end() || candidacy->second.is_fit;
 }
 
+// Returns true unless the node has reported that it is not sound.
 [[nodiscard]] inline bool is_sound(const Candidacies& candidacies, NodeId id) {
   const auto candidacy = candidacies.find(id);
   return candidacy == candidacies.end() || candidacy->second.is_sound.value_or(true);
 }
 
+// Returns true only if the node has reported that it is sound.
 [[nodiscard]] inline bool says_it_is_sound(const Candidacies& candidacies, NodeId id) {
   const auto candidacy = candidacies.find(id);
   return candidacy != candidacies.end() && candidacy->second.is_sound.value_or(false);

@@ -16,7 +16,8 @@ using base::append_le;
 
 constexpr std::uint8_t kConfigurationLayout = 1;
 constexpr std::uint8_t kFoundingLayout = 1;
-constexpr std::uint8_t kLeavesJointByItself = 1;  // flags of a configuration
+// The bits of a configuration's flags byte.
+constexpr std::uint8_t kLeavesJointByItself = 1;
 constexpr std::uint8_t kRemembersRemoved = 2;
 constexpr std::size_t kMaxMembersOfList = 1024;
 constexpr std::size_t kMaxStateSeedBytes = 64;
@@ -41,7 +42,7 @@ Member take_member(base::ByteReader& reader) {
 std::expected<std::vector<Member>, std::string> take_members(base::ByteReader& reader, std::uint16_t count) {
   std::vector<Member> members;
   members.reserve(count);
-  NodeId previous;  // 0: so an id of 0 is refused with the unsorted ones
+  NodeId previous;  // Starts at 0, so the check for ascending ids also rejects id 0.
   for (std::uint16_t i = 0; i < count; ++i) {
     const Member member = take_member(reader);
     if (reader.failed()) {
@@ -59,7 +60,8 @@ std::expected<std::vector<Member>, std::string> take_members(base::ByteReader& r
   return members;
 }
 
-// In the order in which they left; one id may have had several lives.
+// Unlike the other lists, removed members are in order of removal, and an id may occur with several
+// incarnations.
 std::expected<std::vector<Member>, std::string> take_removed(base::ByteReader& reader) {
   const auto count = reader.take<std::uint16_t>();
   if (reader.failed() || count == 0 || count > kMaxRemoved) {

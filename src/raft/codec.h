@@ -1,5 +1,5 @@
-// Configuration and Founding as bytes of an entry. Fixed little-endian layout, written down in
-// docs/log-format.md. Owned by: nobody. Any thread.
+// Pure functions that encode a Configuration or a BootstrapRecord as the data of a log entry, and decode it
+// again. The fixed little-endian layout is specified in docs/log-format.md.
 #pragma once
 
 #include <expected>
@@ -14,12 +14,13 @@ namespace parley::raft {
 [[nodiscard]] std::string encode(const Configuration& configuration);
 [[nodiscard]] std::string encode(const Founding& founding);
 
-// Foreign bytes: every length is checked, nothing may be left over. The error says what was wrong.
+// The decoders accept untrusted input. They check every length, reject trailing bytes, and describe the
+// problem in the error.
 [[nodiscard]] std::expected<Configuration, std::string> decode_configuration(std::string_view bytes);
 [[nodiscard]] std::expected<Founding, std::string> decode_founding(std::string_view bytes);
 
-// The configuration that an entry brings, if it is of a kind that brings one. An error: bytes of that kind
-// that do not decode, or that make no configuration (validate() of membership.h).
+// Returns the configuration that `entry` holds, or nullopt if its kind holds none. Returns an error if the
+// data does not decode or fails validate() in membership.h.
 [[nodiscard]] std::expected<std::optional<Configuration>, std::string> configuration_of(const Entry& entry);
 
 }  // namespace parley::raft

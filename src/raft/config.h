@@ -1,5 +1,5 @@
-// What a core is told once, at its making.
-// Owned by: Core, by value. Any thread.
+// The settings of a Core, which are fixed when it is constructed. For the set of voters and learners, see
+// Configuration in types.h.
 #pragma once
 
 #include <cstddef>
@@ -12,37 +12,48 @@
 namespace parley::raft {
 
 struct TimingConfig {
-  // Ticks without a word from a leader before a pre-vote; each node draws from [base, 2 x base). Too small:
-  // elections under load. Too large: a dead leader is missed for longer.
+  // A follower starts a pre-vote after a period without messages from a leader. Each node draws that period
+  // at random, between this value and twice this value. A value that is too small causes needless elections
+  // under load. A value that is too large delays the replacement of a dead leader.
   std::uint32_t election_timeout_ticks = 15;
-  // Ticks between a leader's heartbeats. Must be well below election_timeout_ticks.
+  // The interval between a leader's heartbeats. Must be at most a third of election_timeout_ticks.
   std::uint32_t heartbeat_ticks = 2;
   bool operator==(const TimingConfig&) const = default;
 };
 
+// Limits on message sizes, queues and memory.
 struct FlowConfig {
-  std::size_t max_append_size_bytes = 512 * 1024;        // of one append message; one larger entry goes alone
-  std::size_t max_append_entries = 1024;                 // of one append message
-  std::size_t max_inflight_appends = 64;                 // per peer, unanswered
-  std::size_t max_inflight_bytes = 8 * 1024 * 1024;      // per peer, unanswered
-  std::size_t max_uncommitted_bytes = 64 * 1024 * 1024;  // beyond it propose answers "overloaded"
-  std::size_t max_cached_bytes = 64 * 1024 * 1024;       // entries kept in memory once stored and committed
-  std::size_t max_unapplied_bytes =
-      16 * 1024 * 1024;  // given out and not yet told by applied(); one larger entry goes alone
+  // Limits for one AppendRequest. An entry that exceeds the size limit is sent alone.
+  std::size_t max_append_size_bytes = 512 * 1024;
+  std::size_t max_append_entries = 1024;
+  // Limits for the unacknowledged appends to one peer.
+  std::size_t max_inflight_appends = 64;
+  std::size_t max_inflight_bytes = 8 * 1024 * 1024;
+  // Core::propose() returns `overloaded` if the leader's uncommitted entries would exceed this size.
+  std::size_t max_uncommitted_bytes = 64 * 1024 * 1024;
+  // While the in-memory entries exceed this size, the oldest stored and committed ones are evicted.
+  std::size_t max_cached_bytes = 64 * 1024 * 1024;
+  // Limits the entries that were delivered in Output::committed and not yet reported to Core::applied(). An
+  // entry that exceeds the limit is delivered alone.
+  std::size_t max_unapplied_bytes = 16 * 1024 * 1024;
+  // Further reads fail at once while this many are waiting for their read barrier.
   std::size_t max_pending_reads = 100'000;
   bool operator==(const FlowConfig&) const = default;
 };
 
 struct Config {
   Member self;
-  std::uint32_t priority = 0;  // the higher leads, once caught up (leadership transfer, never a shorter log)
+  // The node with the highest priority should lead, once it has caught up. The core ignores this value: pass
+  // it to the policies in a Candidacy. They transfer leadership, so a priority never lets a node with a
+  // shorter log win an election.
+  std::uint32_t priority = 0;
   TimingConfig timing;
   FlowConfig flow;
-  // Of election timeouts, and of the ids that its read requests carry to the leader: another one at every
-  // start, so that an answer to a request of an earlier process is no answer to one of this.
+  // Seeds the election timeouts and the ids of ReadIndexRequests. It must differ at every start, so that a
+  // response to an earlier process is not mistaken for a response to this one.
   std::uint64_t seed = 0;
 
-  // What is wrong with it, if anything.
+  // Returns a description of the first invalid setting, if there is one.
   [[nodiscard]] std::expected<void, std::string> validate() const;
   bool operator==(const Config&) const = default;
 };

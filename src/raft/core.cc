@@ -1,3 +1,5 @@
+// The entry points of Core. This file filters incoming messages by sender and term, and assembles each
+// Output. It delegates elections, replication and reads to functions that operate on CoreState.
 #include "raft/core.h"
 
 #include <algorithm>
@@ -20,22 +22,25 @@ namespace {
 template <class Body, class... Kinds>
 constexpr bool is_one_of = (std::is_same_v<Body, Kinds> || ...);
 
-// An answer counts only from a member; so does a request for a read.
+// Responses and read requests are dropped unless their sender is in the configuration (docs/consensus.md,
+// C5).
 template <class Body>
 constexpr bool wants_member =
     is_one_of<Body, PreVoteResponse, VoteResponse, AppendResponse, HeartbeatResponse, ReadIndexRequest>;
-// Only who leads a term sends these in it.
+// Only the leader of a term sends these messages, so they identify that leader.
 template <class Body>
 constexpr bool is_from_leader = is_one_of<Body, AppendRequest, HeartbeatRequest, SnapshotOffer>;
 
-// Raises this node's term where the message demands it. False: the message is to be dropped.
+// Compares the message's term with this node's term, and becomes a follower in the newer term where Raft
+// requires it. Returns false if the message must be dropped.
 template <class Body>
 bool admit_term(Machine& machine, const Message& message, const Body& body) {
   if constexpr (is_one_of<Body, PreVoteRequest>) {
-    return true;  // raises nobody's term, and is answered whatever its own
+    return true;  // A pre-vote request never raises the term, and is handled whatever its term is.
   } else if (message.term > machine.term()) {
     if constexpr (is_one_of<Body, PreVoteResponse>) {
-      if (body.granted) return false;  // of an attempt long past: it grants a term that is over here
+      // The grant belongs to an old attempt, for a term that has already passed.
+      if (body.granted) return false;
     }
     if constexpr (is_one_of<Body, VoteRequest>) {
       if (!machine.has_state() || (lease_holds(machine) && !body.leadership_transfer)) return false;
@@ -44,10 +49,11 @@ bool admit_term(Machine& machine, const Message& message, const Body& body) {
                     is_from_leader<Body> ? std::optional<Member>(message.from) : std::nullopt);
     return true;
   } else if (message.term < machine.term()) {
-    // Granted by a node in an older term: what counts is the term that it grants.
+    // The voter may be in an older term. A grant still counts, because it names the term that it is for.
     if constexpr (is_one_of<Body, PreVoteResponse>) return body.granted;
-    // A leader of an older term must hear that it is one, or this node could never follow again. Not before
-    // the newer term is stored: with its disk hanging nobody is asked for votes, and the leader is needed.
+    // Inform a stale leader of the newer term. Otherwise this node would ignore that leader forever. The
+    // response waits until the newer term is stored: while its disk hangs, this node cannot request votes,
+    // and it must not depose a leader that the cluster still needs.
     if constexpr (is_from_leader<Body>) machine.send_once_stored(message.from, HeartbeatResponse{.round = 0});
     return false;
   }
@@ -65,7 +71,8 @@ void step_message(Machine& machine, const Message& message) {
       message.body);
 }
 
-// Messages to this node itself (a candidate's own vote) count now.
+// Moves the messages whose batch is now stored to the output. A message to this node itself, which is a
+// candidate's own vote, is processed directly.
 void release_held(Machine& machine) {
   for (Message& message : machine.durability.release()) {
     if (message.to == machine.self()) {
@@ -90,13 +97,14 @@ bool is_ready_to_apply(const Machine& machine, Index index) {
   return index <= std::min(machine.commit, machine.log.stored());
 }
 
-// One entry larger than the limit goes alone.
+// An entry that exceeds the limit is delivered alone, when all earlier entries have been applied.
 bool has_room_for(const Machine& machine, const Entry& entry) {
   const std::size_t size_bytes = machine.unapplied.size_bytes;
   return size_bytes == 0 || size_bytes + entry_size_bytes(entry) <= machine.config.flow.max_unapplied_bytes;
 }
 
-// Committed and stored here (docs/protocol.md, rule 3), and not too far ahead of the state machine.
+// Delivers the entries that are committed and stored on this node (docs/protocol.md, rule 3), up to
+// FlowConfig::max_unapplied_bytes. If the next entry is no longer in memory, requests it from the disk.
 void give_out_committed(Machine& machine) {
   for (;;) {
     const Index next = machine.unapplied.given().next();
@@ -120,6 +128,7 @@ void give_out_committed(Machine& machine) {
            std::min(flow.max_append_size_bytes, flow.max_unapplied_bytes - machine.unapplied.size_bytes)});
 }
 
+// Delivers entries that the caller has read from disk for this node's own state machine.
 void give_out_fetched(Machine& machine, const FetchRequest& request, std::vector<Entry> entries) {
   if (!machine.fetching_for_self) return;
   machine.fetching_for_self = false;
@@ -135,6 +144,7 @@ void give_out_fetched(Machine& machine, const FetchRequest& request, std::vector
   }
 }
 
+// Collects all changes that have not been handed to the disk yet into one StorageBatch.
 void start_batch(Machine& machine) {
   if (!machine.needs_batch()) return;
   StorageBatch batch;
@@ -239,22 +249,22 @@ void Core::applied(Index index) {
 
 bool Core::install(const CompactionPoint& point) {
   if (point.index <= machine_->commit || machine_->leading() != nullptr) return false;
-  // Whoever brought the snapshot may be in a term that this node has not heard of.
+  // The snapshot may come from a term that this node has not seen yet.
   if (point.term > machine_->term()) become_follower(*machine_, point.term, std::nullopt);
   if (machine_->log.install(point)) {
     machine_->membership.compact(point);
   } else {
     machine_->membership.reset(point);
-    // Votes were asked for with a log that is gone.
+    // A campaign in progress is based on the discarded log, so it must end.
     if (!std::holds_alternative<Follower>(machine_->role)) {
       become_follower(*machine_, machine_->term(), std::nullopt);
     }
     machine_->durability.truncate_from(Index(1));
-    machine_->durability.drop_held();  // answers about a log that is gone
+    machine_->durability.drop_held();  // These messages refer to the discarded log.
   }
   machine_->commit = point.index;
   machine_->unapplied = {.applied = point.index};
-  machine_->out.committed.clear();  // given out since the last output, and all of it before the point
+  machine_->out.committed.clear();  // The snapshot covers all entries that were queued for delivery.
   machine_->self_fetch_waits_for_room = false;
   machine_->fetching_for_self = false;
   machine_->installed = point;
@@ -297,8 +307,8 @@ Output Core::take_output() {
   start_batch(*machine_);
   release_held(*machine_);
   give_out_committed(*machine_);
-  // Also what the state machine was not given yet: it may stand still for as long as it likes
-  // (docs/protocol.md, rule 16), and then has it from the disk.
+  // Committed entries are evicted even if they have not been delivered yet, because the state machine may be
+  // stuck indefinitely (docs/protocol.md, rule 16). They are fetched from disk when it resumes.
   machine_->log.trim_cache(machine_->commit, machine_->config.flow.max_cached_bytes);
   const Standing standing = machine_->standing();
   machine_->out.leadership_changed = standing != machine_->published;

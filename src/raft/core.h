@@ -1,14 +1,19 @@
-// Core: one node's part in Raft, without disk, network, clock or thread. Inputs are function calls, all
-// effects are in the Output that take_output() returns. The same inputs give the same outputs. A core is a
-// value: copyable, comparable, hashable. Owned by: the node's core thread, which alone touches it (in the
-// simulator: the scheduler).
+// Core implements Raft for one node, without any disk, network, clock or thread of its own. The caller passes
+// in messages, ticks and proposals by calling methods. It then calls take_output(), which returns all
+// resulting work: messages to send, a batch to store, entries to apply. README.md shows the complete loop.
 //
-// The order of durability is in the types:
-//   1. Output::messages may be sent at once. What must wait for the disk is kept inside the core until
-//      persisted() says that its batch is stored, and appears in a later Output.
-//   2. Output::store goes to the disk, in order of batch numbers. Several may be in flight.
-//   3. Output::committed is committed *and* stored in this node's own log (docs/protocol.md, rule 3):
-//      apply it, in order.
+// Core is deterministic: the same calls always produce the same outputs. It is also a value that can be
+// copied, compared and hashed. It is not thread-safe.
+//
+// The interface enforces Raft's durability rules:
+//   1. Output::messages may be sent at once. The core holds back every message that depends on a disk write
+//      until persisted() reports that write, and then returns the message in a later Output.
+//   2. Output::store must be written in the order of the batch numbers. Several batches may be in flight.
+//   3. Output::committed holds only entries that are committed *and* stored in this node's own log
+//      (docs/protocol.md, rule 3). Apply them in order.
+//
+// The "lease" that some comments mention protects a working leader from disruptive elections: a node that has
+// heard from the leader within the election timeout ignores requests for votes. Reads never rely on it.
 #pragma once
 
 #include <cstddef>
@@ -29,15 +34,17 @@ struct Machine;
 
 enum class Role : std::uint8_t { follower, pre_candidate, candidate, leader };
 
-// A linearizable read may be answered from state that has applied `index`. Failed: no `index`; ask again.
+// The result of Core::read(). The read is linearizable once the state machine has applied `index`. If `index`
+// is empty, the read barrier failed and the caller should retry.
 struct ReadReady {
   std::uint64_t read_id = 0;
   std::optional<Index> index;
   bool operator==(const ReadReady&) const = default;
 };
 
-// Entries are needed that are no longer in memory: read them from the log on disk and hand them to fetched().
-// `peer` is who lags; this node itself when it is its own state machine (after a restart).
+// Asks the caller to read entries that are no longer in memory from the log on disk, starting at `first`, and
+// to pass them to Core::fetched(). `peer` is the lagging follower that needs the entries. It is this node
+// itself if the local state machine needs them, for example after a restart.
 struct FetchRequest {
   Member peer;
   Index first;
@@ -45,55 +52,61 @@ struct FetchRequest {
   bool operator==(const FetchRequest&) const = default;
 };
 
-// What this node needs is no longer in the leader's log: fetch the state as of `point` or later from `from`,
-// verify and sync it, then call install(). Repeated while it lasts.
+// Reports that the leader has compacted entries that this node needs. The caller must fetch a snapshot at
+// `point` or later from the member `from`, verify and sync it, and then call Core::install(). The core
+// repeats this request for as long as it needs the snapshot.
 struct SnapshotWanted {
   Member from;
   CompactionPoint point;
   bool operator==(const SnapshotWanted&) const = default;
 };
 
+// The work that the caller must carry out. Only `messages` may be dropped.
 struct Output {
-  std::vector<Message> messages;      // send now
-  std::optional<StorageBatch> store;  // store, then call persisted(number)
-  std::vector<Entry> committed;       // apply, in order
+  std::vector<Message> messages;      // Send these now.
+  std::optional<StorageBatch> store;  // Store this batch, then call persisted().
+  std::vector<Entry> committed;       // Apply these in order, then call applied().
   std::vector<ReadReady> reads;
   std::vector<FetchRequest> fetches;
   std::optional<SnapshotWanted> snapshot;
-  bool leadership_changed =
-      false;  // role, term or known leader differ from the last Output: look at status()
+  // True if the role, the term or the known leader has changed since the last Output. See Core::status().
+  bool leadership_changed = false;
   [[nodiscard]] bool empty() const;
   bool operator==(const Output&) const = default;
 };
 
-// Why a proposal was not taken. Nothing happened in either case.
+// The reason why a proposal was rejected. A rejected proposal has no effect.
 enum class ProposeError : std::uint8_t {
-  not_leader,  // forward it to status().leader
-  overloaded,  // more than FlowConfig::max_uncommitted_bytes wait for their majority
-  transferring,
+  not_leader,    // Forward the proposal to Core::leader().
+  overloaded,    // The uncommitted entries would exceed FlowConfig::max_uncommitted_bytes.
+  transferring,  // A leadership transfer is in progress.
 };
 
-// Why a change of membership was not taken. Nothing happened in either case.
+// The reason why a membership change was rejected. A rejected change has no effect.
 enum class ChangeError : std::uint8_t {
   not_leader,
   transferring,
-  term_without_commit,  // of this leader, which has just begun: soon
+  // The leader is new and has not yet committed an entry of its own term. Retry soon.
+  term_without_commit,
+  // The previous change is not committed yet.
   change_under_way,
-  invalid,        // no configuration, or none that may follow the one that there is
-  lacks_majority  // of the new voters too few are in touch, or have nearly the whole log: nobody might ever
-                  // lead again
+  // The configuration is malformed, or cannot follow the current one.
+  invalid,
+  // Too few of the new voters are active and caught up, so the cluster might never elect a leader again.
+  lacks_majority
 };
 struct ChangeRefusal {
   ChangeError error = ChangeError::invalid;
-  std::string why;  // for people
+  std::string why;  // A human-readable explanation.
   bool operator==(const ChangeRefusal&) const = default;
 };
 
+// The leader's view of one other member.
 struct PeerStatus {
   Member member;
-  Index match;
-  bool recently_active = false;
-  bool is_caught_up = false;  // has all but what one append could bring it
+  Index match;                   // The peer has stored the leader's log up to this index.
+  bool recently_active = false;  // The peer has responded within the election timeout.
+  bool is_caught_up = false;     // One append could bring the peer up to the commit index.
   bool operator==(const PeerStatus&) const = default;
 };
 
@@ -102,22 +115,24 @@ struct Status {
   Term term;
   std::optional<Member> leader;
   Index commit;
-  Index last;    // of the log
-  Index stored;  // of the log on this node's disk
+  Index last;    // The last index in the log.
+  Index stored;  // The last index that is stored on this node's disk.
   Configuration configuration;
-  std::vector<PeerStatus> peers;  // on the leader only
-  bool lease_holds = false;       // leader: heard from a quorum within the election timeout
-  bool term_has_commit = false;   // leader: an entry of its own term is committed (reads are possible)
-  bool change_under_way = false;  // leader: the newest configuration is joint, or not committed yet
-  bool is_transferring = false;   // leader: it is handing over
-  bool leads_by_order = false;    // leader: an operator wanted it to be
+  // The remaining fields are set only on the leader.
+  std::vector<PeerStatus> peers;
+  bool lease_holds = false;       // A quorum has responded within the election timeout.
+  bool term_has_commit = false;   // An entry of the current term is committed, so reads are possible.
+  bool change_under_way = false;  // The newest configuration is joint, or not yet committed.
+  bool is_transferring = false;   // A leadership transfer is in progress.
+  bool leads_by_order = false;    // An operator chose this node as the leader.
 };
 
 class Core {
  public:
-  // From what recovery found. `applied`: what the state machine has (at least the compaction point); entries
-  // after it come out in `committed` again. A log without entry 1 (not founded) makes a core that never votes
-  // nor campaigns (rule 1) until entry 1 arrives by found() or by append.
+  // Starts as a follower from the recovered `log`. `applied` is the last index that the state machine has
+  // applied, and must be at least the compaction point. Committed entries after `applied` are delivered again
+  // in Output::committed. If the log is empty, the core neither votes nor campaigns until it gets entry 1,
+  // from found() or from a leader (docs/protocol.md, rule 1).
   Core(Config config, RecoveredLog log, Index applied);
   Core(const Core& other);
   Core& operator=(const Core& other);
@@ -127,82 +142,99 @@ class Core {
   bool operator==(const Core& other) const;
   [[nodiscard]] std::uint64_t hash() const;
 
-  // Stores entry 1 in an empty log. The caller (founding) has made sure that every node of it does the same
-  // or waits.
+  // Bootstraps a new cluster by appending entry 1 to the empty log. The caller must ensure that every member
+  // named in `record` either appends the same entry or waits to receive it.
   void found(const Founding& founding);
 
-  // A message from a peer. Dropped: one not for this (id, incarnation); an answer from a member that is not
-  // in the configuration as this (id, incarnation), so that a wiped node counts for nothing. A request from a
-  // member that the configuration does not know is served: this node may be the one that is behind.
+  // Processes a message from a peer.
+  //
+  // The core drops a message that is addressed to another (id, incarnation). It also drops a response whose
+  // sender is not in the configuration, so a node that has lost its log never counts towards a quorum. It
+  // does serve vote and append requests from unknown members, because its own configuration may be outdated.
   void step(const Message& message);
 
-  // One unit of logical time has passed (TimingConfig counts in it).
+  // Advances logical time by one tick, the unit of TimingConfig.
   void tick();
 
-  // Appends one entry to the leader's log; its index is the answer. Batching is the caller's: many calls, one
-  // Output.
+  // Appends a command to the leader's log and returns its index. The entry can still be lost: it is committed
+  // only when it appears in Output::committed with the current term. All proposals between two calls of
+  // take_output() form one batch.
   [[nodiscard]] std::expected<Index, ProposeError> propose(Payload data);
 
   // Appends an entry without data (EntryKind::no_op), which followers store and acknowledge like any other.
   [[nodiscard]] std::expected<Index, ProposeError> propose_no_op();
 
-  // Joint consensus (Raft thesis 4.3); one change at a time. `next` is where the change leads, never joint
-  // itself. next.leaves_joint_by_itself: the leader goes all the way alone (through a joint configuration
-  // unless at most one voter comes or goes). Otherwise a joint one is entered, and left when the same `next`
-  // is proposed again after it is committed. Refused is also what would leave the log to voters that
-  // a majority of is not known to be in touch and to have nearly everything: who has no entry never votes.
+  // Starts a membership change by joint consensus (Raft thesis 4.3). Only one change can be in progress.
+  // `next` is the final configuration and must not be joint.
+  //
+  // If next.leaves_joint_by_itself is true, the leader completes the change automatically, and skips the
+  // joint configuration if at most one voter is added or removed. Otherwise the leader enters a joint
+  // configuration. After that is committed, the caller leaves it by proposing the same `next` again.
+  //
+  // The change is rejected unless a majority of the new voters is active and caught up. A node with an empty
+  // log never votes, so such a change could leave the cluster unable to elect a leader.
   [[nodiscard]] std::expected<Index, ChangeRefusal> propose_configuration(const Configuration& next);
 
-  // Asks for a read barrier, on any role; the answer is in Output::reads, with the same id. It fails at once
-  // where no leader is known, and when leadership changes before it is confirmed.
+  // Requests a read barrier (Raft's ReadIndex) on the leader or on a follower. The result appears in
+  // Output::reads under the same id. The barrier fails at once if no leader is known, and fails later if
+  // leadership changes before it is confirmed.
   void read(std::uint64_t read_id);
 
-  // The disk has stored this batch and all before it.
+  // Reports that this batch and all earlier ones are stored.
   void persisted(std::uint64_t batch_number);
 
-  // Answers a FetchRequest. Entries that were overridden or compacted since are dropped.
+  // Supplies the entries for a FetchRequest. Entries that were overwritten or compacted since the request are
+  // ignored. Call this for every request, with an empty vector if the entries are gone.
   void fetched(const FetchRequest& request, std::vector<Entry> entries);
 
-  // The state machine has applied up to here; frees memory and lets more come out (Output::committed runs
-  // ahead of it by at most FlowConfig::max_unapplied_bytes).
+  // Reports that the state machine has applied all entries up to `index`. This lets the core deliver more
+  // entries, because Output::committed runs at most FlowConfig::max_unapplied_bytes ahead of that index.
   void applied(Index index);
 
-  // A snapshot as of `point` is verified and synced on this node's disk, after Output::snapshot. The next
-  // batch carries it to the log; the state machine counts as applied up to it. `point` may lie after the one
-  // that was offered. False, and nothing happened: it is no longer wanted, because what it has is committed
-  // here, or because this node has become the leader and has it all.
+  // Reports that a snapshot requested by Output::snapshot is verified and synced on this node's disk. `point`
+  // may be later than the offered point. The next StorageBatch switches the log to the snapshot, and the core
+  // treats all entries up to `point` as applied.
+  //
+  // Returns false and does nothing if the snapshot is no longer needed, because this node has already
+  // committed `point` or has become the leader.
   [[nodiscard]] bool install(const CompactionPoint& point);
 
-  // The log up to this point may go (rule 7 is the caller's), and goes only now: what is read from it for a
-  // peer meanwhile, whole or not, is dropped. Older entries can no longer be sent.
+  // Discards the log up to `point`, which must already be applied. Call this before deleting the entries from
+  // disk: the core then ignores any fetch of them that is still in progress, complete or not. Peers that need
+  // the discarded entries get a snapshot. The caller must ensure that the state machine has synced `point`
+  // (docs/protocol.md, rule 7).
   void compacted(const CompactionPoint& point);
-  // On a leader that brings peers in touch a snapshot: the log after this point is what they go on with. Let
-  // go earlier it costs them another snapshot, and another; how long to wait is the caller's to bound.
+  // On a leader that is offering snapshots to active peers, returns the oldest offered index. Those peers
+  // will need the entries after that index, so compacting further would force them to fetch one snapshot
+  // after another. The caller decides how long to postpone compaction for them.
   [[nodiscard]] std::optional<Index> needed_after_snapshot() const;
 
-  // Hands leadership to `target` (Raft thesis 3.10), once it has caught up; given up after an election
-  // timeout. Nothing on a node that does not lead, or for one that is no voter. `by_order`: the next leader
-  // is told that an operator wants it to be (Status::leads_by_order).
+  // Transfers leadership to `target` as soon as it has the whole log (Raft thesis 3.10). The leader rejects
+  // proposals meanwhile, and abandons the transfer after an election timeout. Does nothing if this node is
+  // not the leader or `target` is not a voter. `by_operator` sets Status::leads_by_order on the new leader.
   void transfer_leadership(Member target, bool by_order = false);
 
-  // A leader steps down in its own term and does not campaign until may_campaign(true) (rules 11 and 16).
+  // Stops leading without changing the term, and disables campaigning until may_campaign(true) is called
+  // (docs/protocol.md, rules 11 and 16).
   void step_down();
+  // Enables or disables campaigning. A node that may not campaign still votes.
   void may_campaign(bool allowed);
 
-  // A leader's caller is about to propose more: followers hear of the commit index with those entries, or
-  // with the next heartbeat, and not by a message of its own.
+  // If `allowed` is true, the leader sends no separate message for a new commit index. Followers learn the
+  // index from the next append or heartbeat instead. Use this when more proposals are about to follow.
   void commit_news_may_wait(bool allowed);
 
-  // Starts a pre-vote without waiting for the election timeout; nothing where this node may not lead.
+  // Starts a pre-vote without waiting for the election timeout. Does nothing if this node is the leader or
+  // may not lead.
   void campaign();
-  // The connection to the leader is known to be dead (rule 10): its lease no longer stands in the way of
-  // another's pre-vote, until it is heard again.
+  // Call this when the connection to the leader is known to be dead (docs/protocol.md, rule 10). This
+  // follower drops its lease, so it can grant pre-votes to other nodes until it hears from the leader again.
   void forget_leader();
 
-  // Everything that came of the calls since the last take_output().
+  // Returns all work that has resulted from the calls since the last take_output().
   [[nodiscard]] Output take_output();
 
-  // Everything at once; copies the configuration. What is asked often has a way of its own.
+  // Copies the configuration, so prefer the accessors below for frequent queries.
   [[nodiscard]] Status status() const;
   [[nodiscard]] Role role() const;
   [[nodiscard]] Term term() const;
@@ -210,19 +242,25 @@ class Core {
   [[nodiscard]] Index commit_index() const;
   [[nodiscard]] Index last_index() const;
   [[nodiscard]] Index stored_index() const;
+  // True on a leader if a quorum has responded within the election timeout.
   [[nodiscard]] bool lease_holds() const;
-  [[nodiscard]] bool is_disk_behind() const;  // until it is not, campaign() only lets the next tick try
+  // True while any change to the log, term or vote is not yet stored. campaign() then only schedules an
+  // attempt for the next tick.
+  [[nodiscard]] bool is_disk_behind() const;
+  // True on a leader that has committed an entry of its own term.
   [[nodiscard]] bool term_has_commit() const;
-  [[nodiscard]] const Configuration& configuration() const;  // valid until the next call that is not const
+  // The newest configuration in the log. The reference is valid until the next non-const call.
+  [[nodiscard]] const Configuration& configuration() const;
   [[nodiscard]] const Config& config() const;
-  // Where the log begins: after this.
-  [[nodiscard]] const CompactionPoint& compaction() const;  // valid until the next call that is not const
-  // What CompactionPoint::configuration must be for a point there.
+  // The log begins after this point. The reference is valid until the next non-const call.
+  [[nodiscard]] const CompactionPoint& compaction() const;
+  // Returns the configuration in effect at `index`. Use it to fill CompactionPoint::configuration.
   [[nodiscard]] const Configuration& configuration_at(Index index) const;
-  // The term of an entry in the log; nothing if it is not there (any more).
+  // Returns the term of the entry at `index`, or nullopt if the entry is compacted or beyond the end of the
+  // log.
   [[nodiscard]] std::optional<Term> term_at(Index index) const;
 
-  // For invariants.h and describe.h.
+  // Exposes the internal state, for invariants.h and describe.h.
   [[nodiscard]] const Machine& machine() const { return *machine_; }
 
  private:

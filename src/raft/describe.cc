@@ -23,7 +23,7 @@ std::string list(const std::vector<Member>& members) {
 
 std::string place(Index index, Term term) { return fmt::format("{}/{}", index.value(), term.value()); }
 
-// The first bytes of a command, with what is not printable replaced.
+// Quotes the first bytes of a command, and replaces unprintable bytes with dots.
 std::string excerpt(const Payload& data) {
   constexpr std::size_t kShownBytes = 32;
   std::string text(data.view().substr(0, kShownBytes));
@@ -71,7 +71,7 @@ std::string words(const HeartbeatRequest& body) {
 std::string words(const HeartbeatResponse& body) {
   return fmt::format("heartbeat_response round={}", body.round);
 }
-// The id itself is seeded at random, and no reader's concern.
+// The read id is left out, because it is random and of no use to a reader.
 std::string words(const ReadIndexRequest& /*body*/) { return "read_index_request"; }
 std::string words(const ReadIndexResponse& body) {
   return body.index ? fmt::format("read_index_response index={}", body.index->value())

@@ -1,8 +1,9 @@
-// Consensus in words: one line for each thing, for logs, traces and golden scripts. Stable: tests compare
-// them. Owned by: nobody. Any thread.
+// Formats Raft values as one line of text each, for logs, traces and golden test scripts. Tests compare this
+// output, so it must stay stable. The notation is:
 //
-//   n2        the member of id 2, in the life that tests count as 1; n2@3f in any other (hexadecimal)
-//   5/2       index 5, term 2
+//   n2      the member with id 2 and incarnation 1, which is the usual incarnation in tests
+//   n2@3f   the member with id 2 and incarnation 0x3f
+//   5/2     index 5, term 2
 #pragma once
 
 #include <string>
@@ -23,7 +24,8 @@ namespace parley::raft {
 [[nodiscard]] std::string describe(const StorageBatch& batch);
 [[nodiscard]] std::string describe(const Message& message);
 [[nodiscard]] std::string describe(const Status& status);
-// What an operator or a test wants to see of a leader's view: one line a peer. Empty on other roles.
+// Returns one line for each peer, with the leader's Progress for it. Returns an empty string if `core` is not
+// the leader.
 [[nodiscard]] std::string describe_progress(const Core& core);
 
 }  // namespace parley::raft

@@ -7,9 +7,10 @@
 namespace parley::raft {
 namespace {
 
-// After a common stall, the disks do not all resume within the same tick.
+// A follower must be ahead of the leader's disk by at least this long, because after a common stall the disks
+// do not all resume within the same tick.
 constexpr std::uint64_t kMinLeadTicks = 2;
-// How long a follower's slow write is held against it, in election timeouts: five minutes by default.
+// How long a follower's slowest write is remembered, in election timeouts. This is five minutes by default.
 constexpr std::uint64_t kSlowWriteMemoryTimeouts = 1'000;
 // The longest that a follower's slow writes can delay a handover, in election timeouts.
 constexpr std::uint64_t kMaxDelayTimeouts = 3;
@@ -33,7 +34,7 @@ void DiskComparison::tick(Core& core, std::uint64_t blocked_ticks) {
   for (const PeerStatus& peer : status.peers) {
     measure(followers_[peer.member], peer, status.last, timeout_ticks);
   }
-  // The probe leaves early enough for its result to be known when the write counts as stalled.
+  // The probe is sent early enough for its result to be known by the time the write counts as stalled.
   if (!probe_ && blocked_ticks > 0 && blocked_ticks >= timeout_ticks / 3) {
     if (const auto index = core.propose_no_op()) probe_ = TimedEntry{*index, now_ticks_};
   }
@@ -52,7 +53,7 @@ void DiskComparison::own_write_completed() {
 
 void DiskComparison::measure(FollowerDisk& disk, const PeerStatus& peer, Index last,
                              std::uint64_t timeout_ticks) const {
-  // The delay of a follower that is down or catching up says nothing about its disk.
+  // The delay of a follower that is down or catching up is no measure of its disk's speed.
   if (!peer.recently_active || (!disk.sample && !peer.is_caught_up)) {
     disk.sample.reset();
     disk.probe_stored_tick.reset();

@@ -1,6 +1,6 @@
-// DiskComparison: decides whether the followers' disks are doing better than the disk of a leader whose log
+// DiskComparison decides whether the followers' disks are doing better than the disk of a leader whose log
 // write is blocked (docs/protocol.md, rule 11). Nodes that share a disk or a storage network stall together,
-// and an election then only adds to the delay. Private to Fitness. Used on the core's thread.
+// and an election then only adds to the delay. Private to LeaderEligibility. Used only on the core's thread.
 //
 // A follower that has stored more than the leader proves nothing, because its write may have finished just
 // before a common stall began. So the leader appends a probe, an empty entry, while its own write is blocked,
@@ -20,11 +20,12 @@ class DiskComparison {
   // Call once per tick in every role. `blocked_ticks` is how long this node's disk has had a write pending
   // without completing any. May append a probe to a leader's log.
   void tick(Core& core, std::uint64_t blocked_ticks);
-  // This node's disk has completed a write, so the current probe no longer shows a difference.
+  // Call this when this node's disk completes a write. It discards the current probe, because the disk is no
+  // longer blocked.
   void own_write_completed();
 
-  // True if the voters with a better disk form a majority without this node. Fewer could not elect a leader,
-  // because a vote must be stored, too.
+  // Returns true if the voters with a better disk form a majority without this node. Fewer voters could not
+  // elect a leader, because votes must be stored too.
   [[nodiscard]] bool are_others_better() const { return are_others_better_; }
 
  private:
@@ -33,8 +34,8 @@ class DiskComparison {
     std::uint64_t sent_tick = 0;
   };
   struct FollowerDisk {
-    std::optional<TimedEntry> sample;  // the entry whose acknowledgement is being timed
-    std::uint64_t slowest_ticks = 0;   // the slowest recent sample
+    std::optional<TimedEntry> sample;  // The entry whose acknowledgement is being timed.
+    std::uint64_t slowest_ticks = 0;   // The duration of the slowest recent sample.
     std::uint64_t slowest_at_tick = 0;
     std::optional<std::uint64_t> probe_stored_tick;
   };
@@ -44,7 +45,7 @@ class DiskComparison {
                                std::uint64_t timeout_ticks) const;
 
   std::uint64_t now_ticks_ = 0;
-  std::optional<Term> led_term_;  // the term of the measurements; empty while this node does not lead
+  std::optional<Term> led_term_;  // The term of the measurements. Empty while this node does not lead.
   std::optional<TimedEntry> probe_;
   std::map<Member, FollowerDisk> followers_;
   bool are_others_better_ = false;

@@ -1,14 +1,15 @@
-// Durability: which storage batches are under way, and the messages that wait for one of them (Raft thesis
-// 3.8, 10.2.1). Owned by: the core, by value. One thread.
+// Durability tracks the storage batches that are in flight, and holds back each message that depends on a
+// batch until that batch is stored (Raft thesis 3.8 and 10.2.1). Not thread-safe.
 //
-// Why batches are numbered (the ABA race of asynchronous writes, etcd's scripts):
-//   1. Batch 1 takes entry 5 of term 1 to the disk, which is slow.
-//   2. A leader of term 2 overrides entry 5: batch 2.
-//   3. A leader of term 3 overrides it again: batch 3.
-//   4. Batch 1 is reported stored. "Entry 5 is stored" would be true of an entry that the log no longer has,
-//      and an answer that says so could commit an entry that no disk holds.
-// So an override lowers what the batches before it count for, and a batch is known by its number, not by
-// index and term.
+// Batches are identified by number, and not by index and term, because asynchronous writes have an ABA race
+// (which etcd/raft also tests for):
+//   1. Batch 1 writes entry 5 of term 1. The disk is slow.
+//   2. The leader of term 2 overwrites entry 5, in batch 2.
+//   3. The leader of term 3 overwrites entry 5 again, in batch 3.
+//   4. Batch 1 completes. If this node now acknowledged entry 5, the leader could commit an entry that is not
+//      durable here, because the version that counts is in batch 3.
+//
+// So whenever entries are overwritten, truncate_from() lowers the index that the earlier batches confirm.
 #pragma once
 
 #include <cstdint>
@@ -21,27 +22,30 @@
 
 namespace parley::raft {
 
-// Both say "stored up to here" to the same node in the same term, and the later one says it all; or both say
-// no more than the term.
+// Returns true if `later` makes `earlier` redundant. Both messages must have the same receiver and term.
+// Either both acknowledge appends and `later` reaches at least as far, or both are heartbeat responses of
+// round 0, which carry only the term.
 [[nodiscard]] bool says_it_all(const Message& later, const Message& earlier);
 
 class Durability {
  public:
-  // The number of a new batch; `last` is the log's end once it is stored.
+  // Registers a new batch and returns its number. `last` is the index at which the log on disk will end once
+  // the batch is stored.
   [[nodiscard]] std::uint64_t start_batch(Index last);
-  // The suffix from `index` on was overridden in the log.
+  // Records that the entries at `index` and later were overwritten, so the batches in flight no longer
+  // confirm them.
   void truncate_from(Index index);
-  // The batch and all before it are stored. The answer: how far the log as it is now is on disk by them;
-  // nothing: the number was reported before.
+  // Records that this batch and all earlier ones are stored. Returns the index up to which these batches have
+  // stored the current log, or nullopt if the batch was already reported.
   [[nodiscard]] std::optional<Index> finish_batch(std::uint64_t number);
 
-  // Keeps a message until everything decided so far is stored: the next batch if `needs_batch` (something is
-  // still to be handed over), else the last one. An answer that appends were stored takes the place of an
-  // older one that waits for the same.
+  // Holds `message` until all changes made so far are stored. If `needs_batch` is true, some changes are not
+  // in a batch yet, and the message waits for the next batch. Otherwise it waits for the newest batch. The
+  // message replaces the previously held one if it makes that one redundant and both wait for the same batch.
   void hold(Message message, bool needs_batch);
-  // Messages whose batch is stored, in order.
+  // Removes and returns the held messages whose batch is stored, in order.
   [[nodiscard]] std::vector<Message> release();
-  // A new term: what waits was said in an older one.
+  // Discards all held messages. Call this when they have become obsolete, for example in a new term.
   void drop_held() { held_.clear(); }
 
   [[nodiscard]] std::uint64_t last_batch() const { return last_batch_; }

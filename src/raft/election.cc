@@ -34,7 +34,6 @@ VoteResult tally(const Configuration& configuration, const std::vector<Vote>& vo
   return both(half(configuration.voters), half(configuration.outgoing_voters));
 }
 
-// Every voter but this node.
 std::vector<Member> other_voters(const Machine& machine) {
   std::vector<Member> voters = all_members(machine.configuration());
   std::erase_if(voters, [&](const Member& member) {
@@ -43,10 +42,13 @@ std::vector<Member> other_voters(const Machine& machine) {
   return voters;
 }
 
-// The request leaves, and this node's own vote counts, once term, vote and log are on disk. Otherwise: a
-// candidate asks for votes of term 5 with 9 entries, crashes while two of them are unstored, comes back in
-// term 4 with 7 entries, asks again in term 5, and counts the votes that were given to the longer log.
-// `asked`: by the leader, which hands over.
+// Becomes a candidate in the next term. `transfer_request` is the leader's TimeoutNow message if this
+// election is part of a leadership transfer, and otherwise null.
+//
+// The vote requests, and the candidate's own vote, wait until the term, the vote and the whole log are
+// stored. Otherwise a candidate could request votes for term 5 with 9 entries, crash before storing the last
+// two, restart in term 4 with 7 entries, campaign for term 5 again, and count votes that were granted to the
+// longer log.
 void start_election(Machine& machine, const TimeoutNow* asked) {
   become_follower(machine, machine.term().next(), std::nullopt);
   machine.hard_state.voted_for = machine.self();
@@ -84,9 +86,9 @@ void become_follower(Machine& machine, Term term, std::optional<Member> leader) 
   restart_election_timer(machine);
 }
 
-// A voter that the newest configuration leaves out may still be needed to commit it (Raft thesis 4.2.2): who
-// stays may have a shorter log, and then cannot lead without its vote, nor get it. Its own vote does not
-// count.
+// A voter that an uncommitted configuration removes may still have to lead in order to commit that
+// configuration (Raft thesis 4.2.2). The remaining voters may have shorter logs. They then need the removed
+// voter's vote and cannot get it. The removed voter does not count its own vote.
 bool may_lead(const Machine& machine) {
   return machine.campaign_allowed && machine.has_state() &&
          machine.membership.may_vote(machine.self(), machine.commit);

@@ -5,8 +5,9 @@
 namespace parley::raft {
 namespace {
 
-// In election timeouts: about five seconds by default. After that a leader resigns even if no other disk is
-// better, so that clients get an error instead of waiting for their deadlines.
+// A leader whose disk completes nothing for this many election timeouts (about five seconds by default)
+// resigns even if no other disk is better, so that clients get an error instead of waiting for their
+// deadlines.
 constexpr std::uint64_t kMaxBlockedTimeouts = 16;
 
 }  // namespace
@@ -45,7 +46,7 @@ std::string_view Fitness::trouble() const {
 
 void Fitness::look(Core& core) {
   const auto timeout_ticks = static_cast<std::uint64_t>(core.config().timing.election_timeout_ticks);
-  // The oldest alone: under load there is always a batch on its way.
+  // Only the age of the oldest batch matters, because under load some batch is always in flight.
   is_disk_stalled_ = !on_the_way_.empty() && ticks_ - on_the_way_.front().since_tick > timeout_ticks / 2;
   const bool should_yield = core.role() != Role::leader || comparison_.are_others_better() ||
                             blocked_ticks() > kMaxBlockedTimeouts * timeout_ticks;

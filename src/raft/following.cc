@@ -1,4 +1,4 @@
-// The follower's side of replication.h.
+// The follower's side of replication.h: handling the leader's appends, heartbeats and snapshot offers.
 #include <algorithm>
 #include <utility>
 
@@ -11,7 +11,8 @@
 namespace parley::raft {
 namespace {
 
-// The sender leads this term; whatever this node was, it follows.
+// Records a message from the leader of the current term: becomes its follower if necessary, and resets the
+// election timer.
 void follow(Machine& machine, const Member& leader) {
   base::ensure(machine.leading() == nullptr, "a term has one leader");
   auto* follower = std::get_if<Follower>(&machine.role);
@@ -24,7 +25,8 @@ void follow(Machine& machine, const Member& leader) {
   machine.election_elapsed = 0;
 }
 
-// Entries come without a gap, terms never fall, and none is newer than the sender's term.
+// Returns true if the entries have consecutive indexes, and their terms neither decrease nor exceed the
+// sender's term.
 bool is_well_formed(const Message& message, const AppendRequest& request) {
   Index index = request.prev_index;
   Term term = request.prev_term;
@@ -45,8 +47,8 @@ void reject(Machine& machine, const Message& message, const AppendRequest& reque
                                             .hint_term = machine.log.term_at(hint).value_or(Term())});
 }
 
-// Appends what the log does not have yet. False: a configuration among it does not decode; nothing of that
-// entry or after it was taken.
+// Appends the entries that the log does not have yet, and overwrites conflicting ones. Returns false if an
+// entry holds an invalid configuration. That entry and all later ones are then not appended.
 bool take_entries(Machine& machine, const AppendRequest& request) {
   for (const Entry& entry : request.entries) {
     if (entry.index <= machine.commit) {
@@ -69,7 +71,7 @@ void handle(Machine& machine, const Message& message, const AppendRequest& reque
   if (!is_well_formed(message, request)) return;
   follow(machine, message.from);
   const Index end = ahead(request.prev_index, request.entries.size());
-  // What is committed here is the same in every leader's log, even where only the compaction point is left.
+  // Committed entries match every leader's log, so they need no check and may already be compacted.
   if (request.prev_index > machine.commit && !machine.log.matches(request.prev_index, request.prev_term)) {
     reject(machine, message, request);
     return;
@@ -82,14 +84,15 @@ void handle(Machine& machine, const Message& message, const AppendRequest& reque
 
 void handle(Machine& machine, const Message& message, const HeartbeatRequest& request) {
   follow(machine, message.from);
-  // The leader names no more than this node has acknowledged in this term.
+  // This is safe without a log check, because the leader never sends a commit index above the index that this
+  // node has acknowledged in this term.
   if (request.commit <= machine.log.last()) commit_up_to(machine, request.commit);
   if (request.round != 0) machine.send(message.from, HeartbeatResponse{.round = request.round});
 }
 
 void handle(Machine& machine, const Message& message, const SnapshotOffer& offer) {
   follow(machine, message.from);
-  // A log that has the point has all before it, and needs no snapshot.
+  // If the log has the snapshot's last entry, it also has all earlier entries, and no snapshot is needed.
   if (machine.log.matches(offer.point.index, offer.point.term)) commit_up_to(machine, offer.point.index);
   if (offer.point.index <= machine.commit) {
     machine.send_once_stored(message.from, AppendResponse{.match_index = machine.commit});

@@ -1,6 +1,6 @@
-// A hash of a Machine, for checkers that remember the states they have seen. Equal machines hash equal; it
-// covers what tells states apart in practice, and operator== decides. Private to src/raft.
-// Owned by: nobody. Any thread.
+// Hashes a CoreState, for checkers that remember which states they have visited. Equal states have equal
+// hashes. The hash covers only the fields that distinguish states in practice, so use operator== to establish
+// equality. Private to src/raft.
 #pragma once
 
 #include <cstdint>

@@ -1,5 +1,5 @@
-// What always holds of a core, and of a core before and after a step (LogCabin's idea: the replica checks
-// itself). Tests and the simulator run these after every step. Owned by: nobody. Whoever may read the core.
+// Checks the invariants of a single Core, an idea taken from LogCabin. The tests and the simulator run these
+// checks after every step. Call them on the thread that uses the core.
 #pragma once
 
 #include <string>
@@ -9,11 +9,11 @@
 
 namespace parley::raft {
 
-// Each broken invariant in words; empty: all hold.
+// Returns a description of each invariant that `core` violates. The result is empty if all invariants hold.
 [[nodiscard]] std::vector<std::string> broken_invariants(const Core& core);
 
-// `before` and `after` are one core of one process (or two lives of it: then what was not stored may be gone,
-// which is not for this function).
+// Returns a description of each illegal change between two copies of the same core, such as a decreasing
+// term. There must be no restart between `before` and `after`, because a restart may lose unstored changes.
 [[nodiscard]] std::vector<std::string> broken_changes(const Core& before, const Core& after);
 
 }  // namespace parley::raft

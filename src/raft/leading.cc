@@ -1,4 +1,5 @@
-// The leader's side of replication.h: term start, proposals, commit, time.
+// The leader's side of replication.h: starting a term, accepting proposals, processing responses, advancing
+// the commit index, changing the membership and transferring leadership.
 #include <algorithm>
 #include <utility>
 
@@ -23,8 +24,9 @@ const Progress* find_peer(const Leader& leader, const Member& member) {
   return peer == leader.peers.end() ? nullptr : &*peer;
 }
 
-// One Progress for everybody in the configuration but this node; whoever stays keeps what is known. Who
-// leaves is still sent the configuration without it, so that it knows; its answers count for nothing.
+// Updates leader.peers after a configuration change. New members get a Progress that starts probing at
+// `next`, and existing members keep theirs. Removed members are marked as leaving. They still get appends, so
+// that they learn of their removal, but their responses are ignored.
 void sync_peers(Machine& machine, Leader& leader, Index next) {
   std::vector<Progress> peers;
   for (const Member& member : all_members(machine.configuration())) {
@@ -60,14 +62,16 @@ bool has_uncommitted_change(const Machine& machine) {
   return machine.membership.current_index(machine.log.compaction().index) > machine.commit;
 }
 
-// Some of them hear nothing more from this leader: their news cannot wait for later entries.
+// Sends the commit index now, even if the caller allowed commit notices to be deferred, because some peers
+// will get no further messages from this leader.
 void replicate_last_words(Machine& machine) {
   const bool may_wait = std::exchange(machine.commit_news_may_wait, false);
   replicate(machine);
   machine.commit_news_may_wait = may_wait;
 }
 
-// Answers that count for transfers: the target has the whole log.
+// If a leadership transfer is in progress and its target has stored the whole log, asks the target to
+// campaign.
 void hand_over_if_ready(Machine& machine, const Leader& leader) {
   if (!leader.transfer) return;
   const Progress* target = find_peer(leader, leader.transfer->target);
@@ -75,8 +79,9 @@ void hand_over_if_ready(Machine& machine, const Leader& leader) {
   machine.send(target->member, TimeoutNow{.by_order = leader.transfer->by_order});
 }
 
-// The committed configuration has no vote for this leader (Raft thesis 4.2.2): everybody hears of the commit,
-// the voter that has most is asked to go on, and this node steps back.
+// Called when a configuration in which this leader is not a voter has been committed (Raft thesis 4.2.2). The
+// leader sends the commit index to all peers, asks a voter that has the whole log to campaign if there is
+// one, and becomes a follower.
 void leave_leadership(Machine& machine, const Leader& leader) {
   replicate_last_words(machine);
   const Progress* best = nullptr;
@@ -88,6 +93,8 @@ void leave_leadership(Machine& machine, const Leader& leader) {
   become_follower(machine, machine.term(), std::nullopt);
 }
 
+// Once the newest configuration is committed, drops the removed peers, and then leaves a joint configuration
+// or steps down if the configuration calls for it.
 void after_commit(Machine& machine, Leader& leader) {
   if (has_uncommitted_change(machine)) return;
   if (std::ranges::any_of(leader.peers, &Progress::leaving)) {
@@ -102,8 +109,9 @@ void after_commit(Machine& machine, Leader& leader) {
   }
 }
 
-// A majority of the voters that the change leads to can go on at once. One that is silent, or that lacks
-// entries, may never come; and the change counts from its append on, whoever has it.
+// Returns true if a majority of the proposed `voters` is active and caught up. A configuration takes effect
+// as soon as it is appended, so the cluster would get stuck if it depended on voters that never respond or
+// never catch up.
 bool has_capable_majority(const Machine& machine, const Leader& leader, const std::vector<Member>& voters) {
   const auto capable = std::ranges::count_if(voters, [&](const Member& voter) {
     if (voter == machine.self()) return true;
@@ -134,7 +142,8 @@ bool is_in_touch(const Machine& machine, const Progress& peer) {
   return machine.now - peer.last_heard < machine.config.timing.election_timeout_ticks;
 }
 
-// Nothing stored yet is never enough, however short the log: who has no entry 1 does not vote.
+// A peer with an empty log is never caught up, however short the leader's log is, because a node without
+// entry 1 does not vote.
 bool is_caught_up(const Machine& machine, const Progress& peer) {
   return !peer.match.is_none() && machine.log.term_at(peer.match).has_value() &&
          machine.commit <= ahead(peer.match, machine.config.flow.max_append_entries);
@@ -179,7 +188,8 @@ std::expected<Index, ChangeRefusal> propose_change(Machine& machine, const Confi
   Leader* leader = machine.leading();
   if (leader == nullptr) return refusal(ChangeError::not_leader, "this node does not lead");
   if (leader->transfer) return refusal(ChangeError::transferring, "leadership is being transferred");
-  // A change before the term's first commit can lose to one of another leader (Ongaro, raft-dev, 2015).
+  // A change proposed before the term's first commit could conflict with an uncommitted change of an earlier
+  // leader (Ongaro, raft-dev mailing list, 2015).
   if (!term_has_commit(machine, *leader)) {
     return refusal(ChangeError::term_without_commit, "no entry of this term is committed yet");
   }
@@ -215,7 +225,8 @@ void advance_commit(Machine& machine) {
     const Progress* peer = find_peer(*leader, voter);
     return peer == nullptr ? 0 : peer->match.value();
   }));
-  // Only entries of the own term are committed by counting (Raft thesis 3.6.2, figure 3.7).
+  // A leader commits by counting replicas only for entries of its own term. Earlier entries are committed
+  // together with those (Raft thesis 3.6.2, figure 3.7).
   if (reached <= machine.commit || reached < leader->term_start) return;
   for (Index at = std::max(machine.commit.next(), leader->term_start); at <= reached; at = at.next()) {
     leader->uncommitted_bytes -= entry_size_bytes(*machine.log.cached(at));

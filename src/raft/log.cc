@@ -147,7 +147,7 @@ void Log::compact(const CompactionPoint& point) {
 
 bool Log::install(const CompactionPoint& point) {
   if (point.index <= last_ && matches(point.index, point.term)) {
-    // Entries up to the point that no batch took along need none any more: the snapshot has them.
+    // The snapshot is already synced, so the entries that it covers no longer need to be written.
     handed_ = std::max(handed_, point.index);
     stored_ = std::max(stored_, point.index);
     compact(point);

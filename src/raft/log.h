@@ -1,12 +1,12 @@
-// Log: what the core knows of its log: the terms of all entries, the newest entries themselves (a cache over
-// what is on disk, bounded), how far the disk has been given and has stored them.
-// Owned by: the core, by value. One thread.
+// Log is the core's in-memory view of the Raft log. It holds the term of every entry, a bounded cache of the
+// newest entries, and two indexes that track the disk: `handed` is the last entry that was put into a
+// StorageBatch, and `stored` is the last entry that the disk has synced. Not thread-safe.
 //
 // Invariants:
 //   1. compaction.index <= stored <= handed <= last.
-//   2. Entries (stored, last] are cached; the cache has no gap and ends with `last`.
-//   3. terms: sorted by first, terms strictly rising, cover (compaction.index, last].
-//   4. [compaction.index + 1, stored] is on this disk exactly as it is in this log.
+//   2. All entries in (stored, last] are cached. The cache has no gaps and ends at `last`.
+//   3. The term runs cover (compaction.index, last]. Their first indexes and their terms strictly increase.
+//   4. The entries in (compaction.index, stored] are identical on disk and in this log.
 #pragma once
 
 #include <cstddef>
@@ -20,7 +20,7 @@ namespace parley::raft {
 
 class Log {
  public:
-  // Takes hard state and configurations elsewhere; everything recovered is stored.
+  // All recovered entries count as stored. Ignores the hard state and the configurations in `recovered`.
   explicit Log(RecoveredLog recovered);
 
   [[nodiscard]] const CompactionPoint& compaction() const { return compaction_; }
@@ -28,39 +28,44 @@ class Log {
   [[nodiscard]] Index stored() const { return stored_; }
   [[nodiscard]] Index handed() const { return handed_; }
   [[nodiscard]] Term last_term() const;
-  // Of the compaction point and everything after it.
+  // Returns nullopt if `index` is before the compaction point or after the last entry.
   [[nodiscard]] std::optional<Term> term_at(Index index) const;
   [[nodiscard]] bool matches(Index index, Term term) const { return term_at(index) == term; }
-  // Raft thesis 3.6.1: whether a log that ends so is at least as new as this one.
+  // Returns true if a log with this last index and term is at least as up to date as this log (Raft
+  // thesis 3.6.1).
   [[nodiscard]] bool is_up_to_date(Index other_last, Term other_last_term) const;
-  // The largest index at or below `from` whose term is at most `term`; the compaction point if none is left.
+  // Returns the largest index at or below `from` whose term is at most `term`, or the compaction point if
+  // there is none. After a rejected append, this skips whole runs of conflicting entries at once.
   [[nodiscard]] Index last_with_term_at_most(Index from, Term term) const;
 
-  // `entry.index` is last + 1.
+  // `entry.index` must be last() + 1.
   void append(Entry entry);
-  // Drops the suffix from `index` on, which must lie after the compaction point.
+  // Discards the entries at `index` and later. `index` must be after the compaction point.
   void truncate_from(Index index);
 
-  // Nothing: only on disk (or nowhere).
+  // Returns nullptr if the entry is only on disk or does not exist.
   [[nodiscard]] const Entry* cached(Index index) const;
-  // Cached entries from `first` to at most `last`; at least one if `first` is cached, until a limit.
+  // Returns the cached entries from `first` to `last`, cut short by the limits. If `first` is cached, the
+  // result includes it even if it exceeds `max_size_bytes`. Otherwise the result is empty.
   [[nodiscard]] std::vector<Entry> slice(Index first, Index last, std::size_t max_entries,
                                          std::size_t max_size_bytes) const;
 
-  // What the disk has not been given yet; from now on it has.
+  // Returns the entries after handed() for the next StorageBatch, and advances handed() to the end of the
+  // log.
   [[nodiscard]] std::vector<Entry> hand_over();
-  // The disk has stored up to `index` of what this log holds now.
+  // Records that the disk has stored the current content of this log up to `index`.
   void mark_stored(Index index);
 
-  // Drops cached entries, oldest first, none after `needed_after` or not stored, until the cache fits.
+  // Evicts the oldest cached entries until the cache fits `max_cached_bytes`. Never evicts entries that are
+  // after `needed_after` or not yet stored.
   void trim_cache(Index needed_after, std::size_t max_cached_bytes);
   [[nodiscard]] std::size_t cached_bytes() const { return cached_bytes_; }
   [[nodiscard]] Index first_cached() const { return Index(last_.value() + 1 - cache_.size()); }
 
-  // Entries up to `point` are gone from the disk.
+  // Discards the entries up to and including `point`.
   void compact(const CompactionPoint& point);
-  // An installed snapshot: keeps what follows `point` if the log agrees with it there, else nothing. True:
-  // kept.
+  // Switches to a snapshot at `point`. If the log has an entry with the point's index and term, keeps the
+  // later entries and returns true. Otherwise discards all entries and returns false.
   bool install(const CompactionPoint& point);
 
   [[nodiscard]] const std::vector<TermRun>& terms() const { return terms_; }

@@ -9,7 +9,7 @@
 namespace parley::raft {
 namespace {
 
-// Cores that start with one seed must not draw the same timeouts.
+// Mixes the node's identity into the seed, so that nodes with the same seed draw different timeouts.
 std::uint64_t own_seed(const Config& config) {
   Random mix(config.seed ^ (config.self.incarnation.value() * 0x9E3779B97F4A7C15ULL));
   return mix.next() ^ config.self.id.value();

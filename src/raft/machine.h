@@ -1,7 +1,8 @@
-// Machine: everything that a Core is, as plain data. Private to src/raft; tests look into it through
-// invariants.h and describe.h. Owned by: Core, by value. One thread.
+// CoreState holds all the state of a Core, as plain data. The functions in election_and_pre_vote.h,
+// replication.h and linearizable_reads.h implement Raft on top of it. Private to src/raft; tests inspect it
+// through invariants.h and describe.h. Not thread-safe.
 //
-// Data of a role lives in that role: what only a leader has cannot exist in a follower.
+// Each role has its own struct in a std::variant, so a follower cannot hold leftover data of a leader.
 #pragma once
 
 #include <cstddef>
@@ -32,7 +33,7 @@ struct Vote {
 
 struct Follower {
   std::optional<Member> leader;
-  std::uint64_t last_leader_contact = 0;  // tick; counts only while `leader` is known
+  std::uint64_t last_leader_contact = 0;  // A tick. Meaningful only while `leader` is set.
   FollowerReads reads;
   bool operator==(const Follower&) const = default;
 };
@@ -44,41 +45,43 @@ struct PreCandidate {
 
 struct Candidate {
   std::vector<Vote> votes;
-  bool by_order = false;  // TimeoutNow::by_order asked for it
+  bool by_order = false;  // Copied from the TimeoutNow message that started this election.
   bool operator==(const Candidate&) const = default;
 };
 
+// A leadership transfer in progress.
 struct Transfer {
   Member target;
-  std::uint64_t started_at = 0;  // tick
-  bool by_order = false;
+  std::uint64_t started_at = 0;  // A tick.
+  bool by_order = false;         // True if an operator requested the transfer.
   bool operator==(const Transfer&) const = default;
 };
 
 struct Leader {
-  std::vector<Progress> peers;  // sorted by member; everybody in the configuration but this node
-  Index term_start;             // the no-op that began the term
-  std::uint64_t round = 0;      // of the newest heartbeat
+  std::vector<Progress> peers;  // One for each other member, sorted by member.
+  Index term_start;             // The index of the no-op entry that began this term.
+  std::uint64_t round = 0;      // The number of the newest heartbeat round.
   std::uint32_t heartbeat_elapsed = 0;
-  std::size_t uncommitted_bytes = 0;  // of own-term entries
+  std::size_t uncommitted_bytes = 0;  // Counts only entries of this term.
   LeaderReads reads;
   std::optional<Transfer> transfer;
-  bool by_order = false;  // it was asked to lead by an operator's order
+  bool by_order = false;  // True if an operator chose this node as the leader.
   bool operator==(const Leader&) const = default;
 };
 
+// The alternatives are in the same order as the enumerators of Role.
 using RoleState = std::variant<Follower, PreCandidate, Candidate, Leader>;
 
-// Sizes of what was given out and is not yet applied.
+// Tracks the entries that were delivered in Output::committed and that the caller has not applied yet.
 struct Unapplied {
   Index applied;
-  std::deque<std::size_t> sizes;  // of applied + 1 and on
+  std::deque<std::size_t> sizes;  // The size of each entry, starting at index applied + 1.
   std::size_t size_bytes = 0;
   [[nodiscard]] Index given() const { return Index(applied.value() + sizes.size()); }
   bool operator==(const Unapplied&) const = default;
 };
 
-// What status() says that Output::leadership_changed watches.
+// The values whose change sets Output::leadership_changed.
 struct Standing {
   Role role = Role::follower;
   Term term;
@@ -91,52 +94,55 @@ struct Machine {
 
   Config config;
   HardState hard_state;
-  HardState handed_hard_state;  // the newest that the disk was given
+  HardState handed_hard_state;  // The newest hard state that was put into a StorageBatch.
   Membership membership;
   Log log;
   Durability durability;
   Index commit;
   Unapplied unapplied;
-  bool fetching_for_self = false;
-  std::uint64_t self_fetch_not_before = 0;  // tick
-  bool self_fetch_waits_for_room = false;   // of the state machine: what was read last had none
+  bool fetching_for_self = false;           // A FetchRequest for the local state machine is outstanding.
+  std::uint64_t self_fetch_not_before = 0;  // A tick. Delays the retry of a fetch that returned nothing.
+  // The last fetched entries exceeded max_unapplied_bytes, so the next fetch waits for Core::applied().
+  bool self_fetch_waits_for_room = false;
   RoleState role;
-  std::uint64_t now = 0;  // ticks
+  std::uint64_t now = 0;  // The current tick.
   std::uint64_t election_elapsed = 0;
-  std::uint64_t election_timeout = 0;  // drawn anew for each wait
+  std::uint64_t election_timeout = 0;  // In ticks. Drawn at random whenever the election timer restarts.
   bool campaign_allowed = true;
   bool commit_news_may_wait = false;
   Random random;
-  std::uint64_t next_wire_read_id = 0;
-  std::optional<CompactionPoint> installed;  // to go out with the next batch
-  Standing published;
-  Output out;
+  std::uint64_t next_wire_read_id = 0;       // The id of the next ReadIndexRequest.
+  std::optional<CompactionPoint> installed;  // An installed snapshot that the next StorageBatch must record.
+  Standing published;                        // As of the last Output.
+  Output out;                                // Accumulates until Core::take_output().
 
   bool operator==(const Machine&) const = default;
 
-  // --- what every module asks ---
   [[nodiscard]] const Member& self() const { return config.self; }
   [[nodiscard]] Term term() const { return hard_state.term; }
   [[nodiscard]] const Configuration& configuration() const { return membership.current(); }
-  // It holds entry 1, or a state that came of it (docs/protocol.md, rule 1).
+  // True if the node has entry 1, either in its log or covered by a snapshot (docs/protocol.md, rule 1).
   [[nodiscard]] bool has_state() const { return !log.last().is_none(); }
+  // Returns nullptr if this node is not the leader.
   [[nodiscard]] Leader* leading() { return std::get_if<Leader>(&role); }
   [[nodiscard]] const Leader* leading() const { return std::get_if<Leader>(&role); }
   [[nodiscard]] std::optional<Member> known_leader() const;
   [[nodiscard]] Standing standing() const;
-  // Something is decided that no batch has taken to the disk yet.
+  // True if the log, the hard state or an installed snapshot has changes that are not in a StorageBatch yet.
   [[nodiscard]] bool needs_batch() const;
 
   void send(const Member& to, MessageBody body);
-  // Leaves once everything decided so far is stored.
+  // Holds the message back until all changes made so far are stored.
   void send_once_stored(const Member& to, MessageBody body);
 };
 
-// An entry enters the log; a configuration that it brings is effective.
+// Appends `entry` to the log. If the entry holds a configuration, pass its decoded form as `configuration`,
+// which takes effect immediately.
 void append_to_log(Machine& machine, Entry entry, std::optional<Configuration> brought);
+// Discards the entries at index `from` and later, which must not be committed.
 void truncate_log(Machine& machine, Index from);
 
-// Raises the commit index to at most the log's end; never lowers it.
+// Raises the commit index to `index`, but not beyond the end of the log. Never lowers it.
 void commit_up_to(Machine& machine, Index index);
 
 }  // namespace parley::raft

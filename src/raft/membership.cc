@@ -31,6 +31,7 @@ std::expected<void, std::string> validate_list(const std::vector<Member>& member
   return {};
 }
 
+// Returns the number of voters that are added or removed.
 std::size_t voters_changed(const Configuration& current, const Configuration& target) {
   std::vector<Member> difference;
   std::ranges::set_symmetric_difference(current.voters, target.voters, std::back_inserter(difference));

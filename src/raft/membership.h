@@ -1,6 +1,6 @@
-// Who is a member: rules of a configuration, the way from one to the next (Raft thesis 4.3), and the
-// configurations of the log by index, since the newest in the log counts, committed or not.
-// Owned by: the core, by value. One thread.
+// Cluster membership. The pure functions in this file validate a Configuration and compute the steps of a
+// membership change by joint consensus (Raft thesis 4.3). The class Membership tracks the configurations in
+// one node's log.
 #pragma once
 
 #include <cstddef>
@@ -13,55 +13,64 @@
 
 namespace parley::raft {
 
-inline constexpr std::size_t kMaxMembers = 64;  // of one list of a configuration
-inline constexpr std::size_t kMaxRemoved = 64;  // that one remembers
+inline constexpr std::size_t kMaxMembers = 64;  // In each list of a Configuration.
+inline constexpr std::size_t kMaxRemoved = 64;  // In Configuration::removed.
 
 [[nodiscard]] bool is_joint(const Configuration& configuration);
-// In either half.
+// Returns true if `member` is an incoming or an outgoing voter.
 [[nodiscard]] bool is_voter(const Configuration& configuration, const Member& member);
 [[nodiscard]] bool is_member(const Configuration& configuration, const Member& member);
-// Everybody, each once, sorted.
+// Returns all voters and learners, sorted and without duplicates.
 [[nodiscard]] std::vector<Member> all_members(const Configuration& configuration);
 
-// At least one voter; lists sorted by id, ids unique within a list; in the incoming half an id is voter or
-// learner, not both; next_learners are voters of the outgoing half and not of the incoming one.
+// Checks these conditions, and describes the first one that fails:
+//   - There is at least one voter.
+//   - Each list is sorted by id and has no id twice.
+//   - No learner is also a voter.
+//   - Each of `next_learners` is an outgoing voter and has no other role.
 [[nodiscard]] std::expected<void, std::string> validate(const Configuration& configuration);
 
-// The configuration to append on the way from `current` to `target` (which is not joint).
-//   current joint: `target` must be where it leads; the joint one is left.
-//   target.leaves_joint_by_itself: at most one voter comes or goes: `target` at once. Otherwise a joint one
-//     that the leader leaves by itself once it is committed.
-//   not target.leaves_joint_by_itself: a joint one, left by proposing the same target again.
+// Returns the next configuration to append in order to get from `current` to `target`, which must not be
+// joint.
+//   - If `current` is joint, `target` must be its incoming half. The result leaves the joint configuration.
+//   - If target.leaves_joint_by_itself is true and at most one voter is added or removed, the result is
+//     `target` itself.
+//   - Otherwise the result is a joint configuration. Once it is committed, the leader leaves it automatically
+//     if target.leaves_joint_by_itself is true, or else when the same target is proposed again.
 [[nodiscard]] std::expected<Configuration, std::string> next_configuration(const Configuration& current,
                                                                            const Configuration& target);
 
-// Has `next` remember who is a member of `current` and not of it, and forget who comes back.
+// Adds the members of `current` that are missing from `next` to next.removed, and takes members that `next`
+// readmits off that list. Keeps only the newest kMaxRemoved entries.
 void remember_removed(const Configuration& current, Configuration& next);
 
-// Where a joint configuration leads.
+// Returns the configuration that follows `joint`: its incoming voters, learners and next learners.
 [[nodiscard]] Configuration leave_joint(const Configuration& joint);
 
-// The configurations of the log.
+// The history of configurations in one log, by index. The newest configuration is in effect even if it is not
+// committed. The earlier ones are kept because truncating the log can bring them back into effect. Not
+// thread-safe.
 class Membership {
  public:
   Membership(Configuration as_of_compaction, std::vector<ConfigurationAt> in_log);
 
-  // Newest in the log. Without voters: the log has none yet (no entry 1).
+  // Returns the newest configuration in the log. It has no voters if the log is still empty.
   [[nodiscard]] const Configuration& current() const;
-  // Index of the entry that brought it; the compaction point's if it is older.
+  // Returns the index of the entry that holds current(), or `compaction` if that entry has been compacted.
   [[nodiscard]] Index current_index(Index compaction) const;
-  // As of `index`: what a compaction point there must say.
+  // Returns the configuration that was in effect at `index`.
   [[nodiscard]] const Configuration& as_of(Index index) const;
 
-  // Whether `member` votes in the newest configuration, or in one that the newest may still give way to:
-  // those from the commit index on.
+  // Returns true if `member` is a voter in the configuration at index `commit` or in any later one. Any of
+  // these configurations can still end up in effect, because uncommitted entries may be truncated.
   [[nodiscard]] bool may_vote(const Member& member, Index commit) const;
 
   void append(Index index, Configuration configuration);
-  // Entries from `index` on are overridden: what they brought no longer counts.
+  // Discards the configurations at `index` and later, because those entries are being overwritten.
   void truncate_from(Index index);
-  // `point` is the new beginning of the log.
+  // Discards the configurations up to `point`, which becomes the start of the log.
   void compact(const CompactionPoint& point);
+  // Discards all configurations, because a snapshot at `point` has replaced the whole log.
   void reset(const CompactionPoint& point);
 
   bool operator==(const Membership&) const = default;

@@ -1,5 +1,5 @@
-// What cores say to each other. Plain structs; the transport binds a connection to the cluster id and to both
-// ends' (id, incarnation), and encodes them. Owned by: nobody, values. Any thread.
+// The messages that Raft cores exchange, as plain structs. The caller's transport encodes them. It must also
+// tie each connection to the cluster id and to the (id, incarnation) pairs of both ends.
 #pragma once
 
 #include <cstdint>
@@ -11,29 +11,32 @@
 
 namespace parley::raft {
 
-// Raft thesis 9.6: asks without raising anybody's term.
+// Asks whether the receiver would vote for the sender, without raising any node's term (Raft thesis 9.6).
 struct PreVoteRequest {
-  Term next_term;  // the term that the sender would campaign in
+  Term next_term;  // The term in which the sender would campaign.
   Index last_index;
   Term last_term;
   bool operator==(const PreVoteRequest&) const = default;
 };
 struct PreVoteResponse {
-  Term next_term;
+  Term next_term;  // Copied from the request.
   bool granted = false;
   bool operator==(const PreVoteResponse&) const = default;
 };
 struct VoteRequest {
   Index last_index;
   Term last_term;
-  bool leadership_transfer =
-      false;  // the leader itself asked for this election: its lease does not stand in the way
+  // True if the leader asked for this election. The receiver then votes even if its lease on that leader
+  // still holds.
+  bool leadership_transfer = false;
   bool operator==(const VoteRequest&) const = default;
 };
 struct VoteResponse {
   bool granted = false;
   bool operator==(const VoteResponse&) const = default;
 };
+// Raft's AppendEntries request. The receiver accepts it only if its log has an entry with `prev_index` and
+// `prev_term`.
 struct AppendRequest {
   Index prev_index;
   Term prev_term;
@@ -41,42 +44,44 @@ struct AppendRequest {
   std::vector<Entry> entries;
   bool operator==(const AppendRequest&) const = default;
 };
-// Sent only once everything up to match_index is on the sender's disk.
+// An acceptance is sent only after all entries up to `match_index` are stored. A rejection is sent at once.
 struct AppendResponse {
   bool rejected = false;
-  Index match_index;    // accepted: the log agrees up to here and is stored
-  Index rejected_prev;  // rejected: the prev_index that did not fit
-  Index hint_index;     // rejected: try at or below here
-  Term hint_term;       // rejected: the sender's term at hint_index
+  Index match_index;    // If accepted: the sender has stored the leader's log up to this index.
+  Index rejected_prev;  // If rejected: the request's prev_index, which did not match.
+  Index hint_index;     // If rejected: the leader should retry at or below this index.
+  Term hint_term;       // If rejected: the term of the sender's entry at hint_index.
   bool operator==(const AppendResponse&) const = default;
 };
-// Keeps leadership and carries commit; needs no disk. `round` confirms leadership for reads (Raft
-// thesis 6.4).
+// Asserts the sender's leadership and carries the commit index. The receiver responds without waiting for its
+// disk. A quorum of responses to one `round` confirms leadership for reads (Raft thesis 6.4).
 struct HeartbeatRequest {
-  Index commit;             // at most what the receiver is known to have
-  std::uint64_t round = 0;  // 0: only tells of the commit, no answer is wanted
+  Index commit;             // Never above the index that the receiver has acknowledged.
+  std::uint64_t round = 0;  // Zero for a commit notice, which needs no response.
   bool operator==(const HeartbeatRequest&) const = default;
 };
 struct HeartbeatResponse {
-  std::uint64_t round = 0;  // 0: answers nothing, tells a leader of an older term that it is one
+  // The round of the request. Zero if the message only informs a stale leader of the sender's newer term.
+  std::uint64_t round = 0;
   bool operator==(const HeartbeatResponse&) const = default;
 };
-// A follower asks the leader for a position that a linearizable read must wait for.
+// Sent by a follower to ask the leader for the index that must be applied before a linearizable read.
 struct ReadIndexRequest {
-  std::uint64_t read_id = 0;  // of the asking node, unique in its life
+  std::uint64_t read_id = 0;  // Chosen by the follower, and unique within its process run.
   bool operator==(const ReadIndexRequest&) const = default;
 };
 struct ReadIndexResponse {
   std::uint64_t read_id = 0;
-  std::optional<Index> index;  // nothing: ask again, this node cannot say
+  std::optional<Index> index;  // Empty if the sender cannot confirm the read. The follower should retry.
   bool operator==(const ReadIndexResponse&) const = default;
 };
-// The leader asks the receiver to campaign at once.
+// Sent by a leader that transfers leadership. The receiver starts an election at once (Raft thesis 3.10).
 struct TimeoutNow {
-  bool by_order = false;  // an operator wants it to lead, whatever its priority
+  bool by_order = false;  // True if an operator chose the receiver, which then leads regardless of priority.
   bool operator==(const TimeoutNow&) const = default;
 };
-// The follower needs what the leader's log no longer has. The snapshot itself travels beside the core.
+// Sent by the leader when it has compacted entries that the follower needs. The message carries only
+// metadata. The caller transfers the snapshot itself, outside the core.
 struct SnapshotOffer {
   CompactionPoint point;
   bool operator==(const SnapshotOffer&) const = default;
@@ -89,7 +94,7 @@ using MessageBody = std::variant<PreVoteRequest, PreVoteResponse, VoteRequest, V
 struct Message {
   Member from;
   Member to;
-  Term term;  // of the sender when it was made
+  Term term;  // The sender's term when it created the message.
   MessageBody body;
   bool operator==(const Message&) const = default;
 };

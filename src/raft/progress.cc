@@ -59,7 +59,7 @@ bool Progress::acknowledge(Index index) {
 
 bool Progress::reject(Index rejected_prev, Index next_try) {
   if (rejected_prev <= match) return false;
-  sent_commit = std::min(sent_commit, match);  // a rejected append told of nothing
+  sent_commit = std::min(sent_commit, match);  // The peer ignored the commit index of the rejected append.
   if (state == ProgressState::replicate) {
     become_probe(match.next());
     return true;

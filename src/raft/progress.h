@@ -1,9 +1,14 @@
-// Progress: what a leader knows of one peer's log, and how much it may send (etcd's probe, replicate,
-// snapshot). Owned by: the leader's role, by value. One thread.
+// Progress is the leader's record of one peer's log, and the flow control for appends to that peer. Not
+// thread-safe. It has the same three states as in etcd/raft:
 //
-//   probe      the peer's log is unknown: one append at a time, until one fits
-//   replicate  it fits: appends are sent on ahead of the answers, within the window
-//   snapshot   what it needs is compacted: offers only, until an answer shows that it has caught up
+//   probe      The leader does not know where the logs match. It sends one append at a time until the peer
+//              accepts one.
+//   replicate  The logs match. The leader pipelines appends, up to the limits of the in-flight window.
+//   snapshot   The peer needs compacted entries. The leader sends only snapshot offers, until the peer
+//              acknowledges an index that the log still covers.
+//
+// Lost messages are detected through heartbeats. If the peer responds to a heartbeat while an append or offer
+// that was sent before that heartbeat is still unacknowledged, the leader probes or offers again.
 #pragma once
 
 #include <cstddef>
@@ -17,11 +22,11 @@ namespace parley::raft {
 
 enum class ProgressState : std::uint8_t { probe, replicate, snapshot };
 
-// The appends that are on their way to a peer.
+// The appends that were sent to one peer and are not acknowledged yet.
 class InflightWindow {
  public:
   void add(Index last, std::size_t size_bytes);
-  // The peer has everything up to `match`.
+  // Removes the appends that end at or before the acknowledged index `match`.
   void free_up_to(Index match);
   void clear();
   [[nodiscard]] bool is_full(const FlowConfig& flow) const;
@@ -39,40 +44,46 @@ class InflightWindow {
   std::size_t size_bytes_ = 0;
 };
 
-// Invariants: match < next; probe and snapshot have an empty window.
+// Invariants: match < next, and the window is empty unless the state is `replicate`.
 struct Progress {
   Member member;
-  bool leaving =
-      false;  // not in the configuration any more; is sent what is on its way until that is committed
+  // True if the peer was removed from the configuration. It still gets appends until its removal is
+  // committed.
+  bool leaving = false;
   ProgressState state = ProgressState::probe;
-  Index match;                      // the peer has stored the leader's log up to here
-  Index next;                       // of the next append
-  bool probe_sent = false;          // probe: an append is on its way
-  std::uint64_t awaited_round = 0;  // the first heartbeat after what is not answered yet; 0: none has left
-  bool wants_empty_append = false;  // an append without entries tells whether the peer has what was sent
-  bool offered = false;             // snapshot: the offer is on its way
-  Index offered_point;              // snapshot: what was offered first, and may be on its way
+  Index match;              // The peer has stored the leader's log up to this index.
+  Index next;               // The first index of the next append.
+  bool probe_sent = false;  // In the probe state: an append is in flight.
+  // The first heartbeat round sent after the unacknowledged append or offer. Zero if there is none.
+  std::uint64_t awaited_round = 0;
+  // An empty append is due, to find out whether the earlier appends arrived or to carry the commit index.
+  bool wants_empty_append = false;
+  bool offered = false;  // In the snapshot state: an offer is in flight.
+  // In the snapshot state: the index of the first offer, which the peer may be fetching.
+  Index offered_point;
   InflightWindow window;
-  Index sent_commit;                   // the newest commit that the peer was told
-  std::uint64_t last_heard = 0;        // tick of the last answer of this term
-  std::uint64_t acked_round = 0;       // newest heartbeat round that it answered
-  bool fetching = false;               // entries for it are being read from disk
-  std::uint64_t fetch_not_before = 0;  // tick; the last read found nothing
+  Index sent_commit;                   // The highest commit index that was sent to the peer.
+  std::uint64_t last_heard = 0;        // The tick of the peer's last response in this term.
+  std::uint64_t acked_round = 0;       // The newest heartbeat round that the peer responded to.
+  bool fetching = false;               // Entries for the peer are being read from disk.
+  std::uint64_t fetch_not_before = 0;  // A tick. Delays the retry of a fetch that returned nothing.
 
   [[nodiscard]] bool may_send(const FlowConfig& flow) const;
+  // Records that an append ending at index `last` was sent.
   void sent(Index last, std::size_t size_bytes);
-  // The peer has stored up to `index`. True: that is news.
+  // Records that the peer has stored the log up to `index`. Returns true if `match` advanced.
   bool acknowledge(Index index);
-  // The peer's log did not fit at `rejected_prev`; try at `next_try`. False: an old answer.
+  // Handles the rejection of an append with prev_index `rejected_prev`. `next_try` is the suggested first
+  // index of the next probe. Returns false and leaves `next` unchanged if the rejection is stale.
   bool reject(Index rejected_prev, Index next_try);
-  // A heartbeat is about to leave.
+  // Call this just before sending the heartbeat with number `round`.
   void heartbeat_leaves(std::uint64_t round);
-  // The peer has answered one. What it was sent before that, and did not answer, may be lost, and is asked
-  // about again. The answer may well come after later heartbeats have left.
+  // Handles a heartbeat response, which may arrive after later heartbeats were sent. An append or offer that
+  // was sent before that heartbeat and is still unacknowledged may be lost, so this schedules a retry.
   void heartbeat_answered(std::uint64_t round);
   void become_probe(Index from);
   void become_replicate();
-  // `point`: as of where one is offered.
+  // `point` is the index of the snapshot that will be offered.
   void become_snapshot(Index point);
   bool operator==(const Progress&) const = default;
 };

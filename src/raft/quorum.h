@@ -1,5 +1,6 @@
-// Quorum arithmetic, pure: what a majority has reached, and how a vote stands. In a joint configuration both
-// halves must agree (Raft thesis 4.3). Owned by: nobody. Any thread.
+// Pure functions that compute the outcome of a vote and the value that a quorum has reached. In a joint
+// configuration, a quorum is a majority of the incoming voters together with a majority of the outgoing
+// voters (Raft thesis 4.3).
 #pragma once
 
 #include <algorithm>
@@ -21,14 +22,18 @@ struct VoteCount {
   std::size_t refused = 0;
 };
 
+// Returns the outcome among one set of voters. An empty set counts as won.
 [[nodiscard]] VoteResult majority_vote(const VoteCount& count);
+// Combines the outcomes of the two halves of a joint configuration.
 [[nodiscard]] VoteResult both(VoteResult incoming, VoteResult outgoing);
 
-// The largest value that a majority has reached, given what each has. Sorts `reached`. Nobody: the maximum,
-// since an absent half has no objection.
+// Given one value for each voter, returns the largest value that a majority has reached. Reorders `reached`.
+// Returns the maximum integer if there are no voters, so that an absent outgoing half never limits the
+// result.
 [[nodiscard]] std::uint64_t majority_value(std::vector<std::uint64_t>& reached);
 
-// `value_of(member)`: what each voter has reached (a match index, a round, a time).
+// Returns the largest value that a quorum has reached. `value_of(member)` returns one voter's value, such as
+// its match index, its last heartbeat round or the tick of its last response.
 template <class ValueOf>
 [[nodiscard]] std::uint64_t quorum_value(const Configuration& configuration, ValueOf&& value_of) {
   std::vector<std::uint64_t> reached;

@@ -1,5 +1,5 @@
-// Random: seeded, small, a value (SplitMix64), the same on every machine. Not for secrets.
-// Owned by: whoever holds it. One thread.
+// Random is a small seeded generator (SplitMix64) that produces the same sequence on every platform. It can
+// be copied and compared, like the Core that holds it. It is not suitable for secrets, and not thread-safe.
 #pragma once
 
 #include <cstdint>
@@ -18,7 +18,7 @@ class Random {
     return mixed ^ (mixed >> 31U);
   }
 
-  // In [0, bound); `bound` is at least 1.
+  // Returns a number in [0, bound). `bound` must be at least 1.
   [[nodiscard]] std::uint64_t below(std::uint64_t bound) { return next() % bound; }
 
   bool operator==(const Random&) const = default;

@@ -19,7 +19,7 @@ std::int64_t RankedCampaign::jitter_us() {
 
 void RankedCampaign::begin(const Core& core, const Member& lost, const Candidacies& candidacies,
                            std::int64_t now_us) {
-  // Among those that are left: the highest priority first, then in order of id.
+  // The remaining voters are ranked by descending priority, and then by ascending id.
   const auto comes_before = [&](NodeId one, NodeId other) {
     const std::uint32_t priority = priority_of(candidacies, one);
     const std::uint32_t others = priority_of(candidacies, other);
@@ -42,7 +42,7 @@ void RankedCampaign::begin(const Core& core, const Member& lost, const Candidaci
   term_ = core.term();
 }
 
-// The other's request for votes waits for a sync of its disk, which may take longer than a step of rank.
+// The delay exceeds kRankStep_us, because the other node must sync its disk before it requests votes.
 void RankedCampaign::give_way(std::int64_t now_us) {
   if (due_us_) {
     due_us_ = std::max(*due_us_, std::min(now_us + election_timeout_us_ / 5, last_turn_at_us_) + jitter_us());
@@ -59,11 +59,13 @@ bool RankedCampaign::take_turn(const Core& core, std::int64_t now_us) {
   }
   const bool is_last = now_us >= last_turn_at_us_;
   if (core.is_disk_behind() && !is_last) {
-    due_us_ = now_us + kRankStep_us + jitter_us();  // what it has received or voted is not stored yet
+    // The core does not campaign until its log and vote are stored.
+    due_us_ = now_us + kRankStep_us + jitter_us();
     return false;
   }
-  // A new term: somebody's election is under way, perhaps this node's own. It is seen out: a slow disk must
-  // get to the end of it, while a split vote is still ended earlier than by the timeout.
+  // A new term means that an election is in progress, possibly this node's own. Skip this attempt and wait at
+  // least half an election timeout. That lets a node with a slow disk finish the election, and still resolves
+  // a split vote sooner than the core's timer would.
   const bool is_disturbed = core.term() != term_;
   term_ = core.term();
   if (is_last) {

@@ -1,15 +1,16 @@
-// Read barriers (Raft thesis 6.4): at which index a linearizable read may be answered, and when that is
-// known. Owned by: LeaderReads by the leader's role, FollowerReads by the follower's, by value. One thread.
+// The queues of pending read barriers (Raft's ReadIndex, thesis 6.4), on a leader and on a follower. A read
+// barrier yields the index that the state machine must apply before it serves a linearizable read. The leader
+// confirms that it still leads with a numbered round of heartbeats. Not thread-safe.
 //
-// Why an answer is never stale:
-//   1. A read is given the commit index that the leader has when the read's round starts, which is after the
-//      read arrived, and never before an entry of the leader's own term is committed.
-//   2. The round's number goes out in heartbeats only after that. A peer answers it only in the term of
-//      the leader.
-//   3. So a quorum of answers shows that at a moment after the read arrived nobody led a newer term with a
-//      quorum: whatever was acknowledged before the read began is at or below its index.
-// A lost round is made good by the next heartbeat's, whose number is higher; an answer to it confirms all
-// before it.
+// A read is never stale, for these reasons:
+//   1. A read gets the leader's commit index at the start of its round. That round starts after the read has
+//      arrived, and after an entry of the leader's own term has been committed.
+//   2. Heartbeats with the round's number are sent only after that, and a peer responds to them only while it
+//      is in the leader's term.
+//   3. So responses from a quorum prove that no newer leader had been elected when the read arrived. Every
+//      write that was acknowledged before the read began is therefore at or below the read's index.
+//
+// Lost heartbeats need no retry, because a response to a later round also confirms all earlier rounds.
 #pragma once
 
 #include <cstddef>
@@ -22,14 +23,14 @@
 
 namespace parley::raft {
 
-// A follower's request, to be answered over the network.
+// A follower's ReadIndexRequest, which the leader answers with a message.
 struct RemoteRead {
   Member from;
   std::uint64_t read_id = 0;
   bool operator==(const RemoteRead&) const = default;
 };
 
-// Reads that share one round.
+// The reads that are confirmed by the same heartbeat round, and so get the same index.
 struct ReadBatch {
   std::uint64_t round = 0;
   Index index;
@@ -41,44 +42,48 @@ struct ReadBatch {
 class LeaderReads {
  public:
   void add_local(std::uint64_t read_id);
-  // A repeated request is one read.
+  // Ignores a duplicate of a request that is still waiting for its round to start.
   void add_remote(const RemoteRead& read);
 
-  // Reads wait for a round, and none of their own is under way.
+  // Returns true if reads are waiting for a round and no earlier reads are awaiting confirmation.
   [[nodiscard]] bool wants_round() const;
-  // Heartbeats with this number are about to leave: what waits for a round has it.
+  // Assigns all waiting reads to the heartbeat `round` that is about to be sent, with `commit` as their
+  // index.
   void start_round(std::uint64_t round, Index commit);
-  // A quorum has answered up to this round.
+  // Removes and returns the batches up to `round`, which a quorum has acknowledged.
   [[nodiscard]] std::vector<ReadBatch> confirm(std::uint64_t round);
-  // Leadership is over: everything that is unanswered.
+  // Removes and returns all pending reads. Called when this node stops leading.
   [[nodiscard]] std::vector<ReadBatch> fail_all();
 
   [[nodiscard]] std::size_t pending() const { return pending_; }
   bool operator==(const LeaderReads&) const = default;
 
  private:
-  ReadBatch fresh_;
-  std::deque<ReadBatch> rounds_;
+  ReadBatch fresh_;               // Reads that have no round yet.
+  std::deque<ReadBatch> rounds_;  // Reads whose round is not confirmed yet, oldest first.
   std::size_t pending_ = 0;
 };
 
-// One request to the leader stands for all reads that waited; the next waits for its answer.
+// A follower sends one ReadIndexRequest for all its waiting reads. Reads that arrive later wait until that
+// request is answered, and then share the next one.
 class FollowerReads {
  public:
   void add(std::uint64_t read_id) { fresh_.push_back(read_id); }
 
   struct Request {
     std::uint64_t wire_id = 0;
-    std::uint64_t asked_at = 0;  // tick of the first attempt
-    std::uint64_t sent_at = 0;   // tick of the newest attempt
+    std::uint64_t asked_at = 0;  // The tick of the first attempt.
+    std::uint64_t sent_at = 0;   // The tick of the latest attempt.
     std::vector<std::uint64_t> reads;
     bool operator==(const Request&) const = default;
   };
   [[nodiscard]] bool wants_request() const { return !fresh_.empty() && !asked_; }
   void start_request(std::uint64_t wire_id, std::uint64_t now);
+  // Returns the request that is in flight, if any.
   [[nodiscard]] std::optional<Request>& asked() { return asked_; }
   [[nodiscard]] const std::optional<Request>& asked() const { return asked_; }
-  // The reads that an answer is for; none if it is not for the request under way.
+  // Ends the request in flight and returns the ids of its reads. Returns an empty vector if `wire_id` is not
+  // the id of that request.
   [[nodiscard]] std::vector<std::uint64_t> answered(std::uint64_t wire_id);
   [[nodiscard]] std::vector<std::uint64_t> fail_all();
 

@@ -1,20 +1,21 @@
-// Read barriers at work: from read() to Output::reads, on the leader and through a follower. The book-keeping
-// and why it is safe: read_index.h. Private to src/raft.
-// Owned by: nobody, functions over a Machine. One thread.
+// Implements linearizable reads, from Core::read() to Output::reads, on a leader and on a follower. See
+// read_index.h for the queues and for the safety argument. Private to src/raft.
 #pragma once
 
 #include "raft/machine.h"
 
 namespace parley::raft {
 
+// Queues a read. Fails it at once if no leader is known or too many reads are pending.
 void start_read(Machine& machine, std::uint64_t read_id);
-// The role is about to end: everything that waits on it is answered "ask again".
+// Fails all pending reads. Called before the node leaves its current role.
 void fail_reads(Machine& machine);
-// Leader: releases what a quorum has confirmed.
+// On a leader, answers the reads whose heartbeat round a quorum has acknowledged.
 void release_confirmed_reads(Machine& machine);
-// Follower: asks the leader for what has come in; called once per output.
+// On a follower, sends the leader one request for all waiting reads. Called for each Output.
 void request_reads(Machine& machine);
-// Follower: asks again what was not answered, gives up in the end.
+// On a follower, resends an unanswered request at the heartbeat interval, and fails its reads after an
+// election timeout.
 void tick_reads(Machine& machine);
 
 void handle(Machine& machine, const Message& message, const ReadIndexRequest& request);

@@ -1,6 +1,9 @@
-// Replication: what a leader does with its log and its peers, and what a follower does with appends,
-// heartbeats and snapshot offers (Raft thesis 3.5, 3.6, 4, 10.2). Private to src/raft.
-// Owned by: nobody, functions over a Machine. One thread.
+// Log replication, commitment and membership changes (Raft thesis 3.5, 3.6, 4 and 10.2). Private to src/raft.
+// The functions are defined in three files:
+//
+//   leader.cc          proposals, responses from followers, the commit index, leadership transfer
+//   leader_sending.cc  the appends, heartbeats and snapshot offers that a leader sends
+//   follower.cc        a follower's handling of those messages
 #pragma once
 
 #include <expected>
@@ -11,17 +14,17 @@
 
 namespace parley::raft {
 
-// The election is won.
+// Turns a candidate that has won its election into the leader, and appends the no-op entry of the new term.
 void start_leading(Machine& machine);
 
-// It was heard within the election timeout.
+// Returns true if the peer has responded within the election timeout.
 [[nodiscard]] bool is_in_touch(const Machine& machine, const Progress& peer);
-// It is known to have all of the log but what one append could bring it.
+// Returns true if one append could bring the peer up to the commit index.
 [[nodiscard]] bool is_caught_up(const Machine& machine, const Progress& peer);
 [[nodiscard]] bool quorum_is_in_touch(const Machine& machine, const Leader& leader);
-// The newest configuration is joint, or not committed.
+// Returns true if the newest configuration is joint or not yet committed.
 [[nodiscard]] bool change_is_under_way(const Machine& machine);
-// An entry of the leader's own term is committed.
+// Returns true if an entry of the leader's own term is committed.
 [[nodiscard]] bool term_has_commit(const Machine& machine, const Leader& leader);
 
 [[nodiscard]] std::expected<Index, ProposeError> propose_command(Machine& machine, Payload data);
@@ -30,18 +33,21 @@ void start_leading(Machine& machine);
                                                                  const Configuration& target);
 void transfer(Machine& machine, const Member& target, bool by_order);
 
-// Counts what a quorum has stored; what follows from a new commit index.
+// On a leader, raises the commit index to the highest index that a quorum has stored. If that commits a
+// configuration, takes the next step of the membership change.
 void advance_commit(Machine& machine);
-// Appends, offers, reads' rounds and commit notices that are due; called once per output.
+// On a leader, sends all appends, snapshot offers and commit notices that are due, and starts a heartbeat
+// round if reads are waiting for one. Called for each Output.
 void replicate(Machine& machine);
+// Steps down if the leader has lost its quorum, expires a leadership transfer, and sends periodic heartbeats.
 void tick_leader(Machine& machine);
-// A heartbeat to every peer with a new number; reads that wait for a round have it.
+// Sends a heartbeat with a new round number to every peer, and assigns the waiting reads to that round.
 void start_heartbeat_round(Machine& machine, Leader& leader);
 
-// Core::needed_after_snapshot.
+// Implements Core::needed_after_snapshot().
 [[nodiscard]] std::optional<Index> needed_after_snapshot(const Machine& machine);
 
-// Entries from disk for a peer that lags.
+// Sends a lagging peer the entries that the caller has read from disk for it.
 void send_fetched(Machine& machine, const FetchRequest& request, std::vector<Entry> entries);
 
 void handle(Machine& machine, const Message& message, const AppendRequest& request);

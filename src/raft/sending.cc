@@ -1,4 +1,5 @@
-// What a leader sends: appends, offers, heartbeats, commit notices (replication.h).
+// The part of replication.h that decides which messages a leader sends to each peer: appends, snapshot
+// offers, heartbeats and commit notices.
 #include <algorithm>
 #include <numeric>
 #include <utility>
@@ -15,7 +16,7 @@ std::size_t size_of(const std::vector<Entry>& entries) {
                          [](std::size_t sum, const Entry& entry) { return sum + entry_size_bytes(entry); });
 }
 
-// `entries` follow the entry before `peer.next`, whose term is `prev_term`.
+// Sends `entries`, which start at peer.next. `prev_term` is the term of the entry before peer.next.
 void send_append(Machine& machine, Progress& peer, Term prev_term, std::vector<Entry> entries) {
   const Index prev = before(peer.next);
   const Index end = ahead(prev, entries.size());
@@ -33,7 +34,7 @@ void offer_snapshot(Machine& machine, Progress& peer) {
   if (peer.offered) return;
   peer.offered = true;
   CompactionPoint point = machine.log.compaction();
-  point.state_file.clear();  // of this node alone
+  point.state_file.clear();  // The file name has no meaning on another node.
   machine.send(peer.member, SnapshotOffer{.point = std::move(point)});
 }
 
@@ -44,6 +45,8 @@ void fetch_for(Machine& machine, Progress& peer) {
       {.peer = peer.member, .first = peer.next, .max_size_bytes = machine.config.flow.max_append_size_bytes});
 }
 
+// Sends as many appends as flow control allows. Entries that have left the cache are requested from disk. If
+// they are compacted, the peer is offered a snapshot.
 void send_appends(Machine& machine, Progress& peer) {
   const FlowConfig& flow = machine.config.flow;
   while (!peer.fetching && peer.may_send(flow)) {
@@ -64,9 +67,10 @@ void send_appends(Machine& machine, Progress& peer) {
   }
 }
 
-// The commit index should reach a follower at once, since it applies and answers reads by it. One that has
-// everything is told in a heartbeat that wants no answer; one whose answers are still on their way gets an
-// append without entries, which may name more.
+// Sends a new commit index without waiting for the next heartbeat, because the follower needs it to apply
+// entries and to serve reads. If the follower has acknowledged the committed entries, a heartbeat of round 0
+// is enough. A heartbeat may not name an unacknowledged index, so if acknowledgements are outstanding, this
+// schedules an empty append instead.
 void tell_commit(Machine& machine, Progress& peer) {
   if (machine.commit_news_may_wait) return;
   const Index sent = before(peer.next);
@@ -81,8 +85,9 @@ void tell_commit(Machine& machine, Progress& peer) {
   machine.send(peer.member, HeartbeatRequest{.commit = news, .round = 0});
 }
 
-// An append without entries, whatever the window says. Where the log no longer reaches back to what was sent
-// last, only a snapshot helps if that was lost.
+// Sends an append without entries, even if the in-flight window is full. If the last entry that was sent has
+// since been compacted, offers a snapshot instead, because the leader could not resend that entry if it was
+// lost.
 void ask(Machine& machine, Progress& peer) {
   peer.wants_empty_append = false;
   if (const std::optional<Term> prev_term = machine.log.term_at(before(peer.next)); prev_term) {
@@ -141,7 +146,7 @@ void send_fetched(Machine& machine, const FetchRequest& request, std::vector<Ent
   peer->fetching = false;
   if (peer->next != request.first || !peer->may_send(machine.config.flow)) return;
   const std::optional<Term> prev_term = machine.log.term_at(before(peer->next));
-  if (!prev_term) return;  // compacted meanwhile: the next output has an offer
+  if (!prev_term) return;  // Compacted since the request. The next Output offers a snapshot.
   if (entries.empty()) {
     peer->fetch_not_before = machine.now + 1;
     return;

@@ -15,7 +15,7 @@ std::unexpected<StewardRefusal> refuse(StewardError why, std::vector<NodeId> nod
   return std::unexpected(StewardRefusal{.why = why, .nodes = std::move(nodes)});
 }
 
-// Lists of a configuration are sorted.
+// Keeps `members` sorted, as Configuration requires.
 void insert(std::vector<Member>& members, const Member& member) {
   members.insert(std::ranges::lower_bound(members, member), member);
 }
@@ -24,7 +24,7 @@ bool contains(const std::vector<Member>& members, const Member& member) {
   return std::ranges::find(members, member) != members.end();
 }
 
-// Whoever has this id, in whichever life.
+// Returns the member with this id, whatever its incarnation.
 std::optional<Member> find_member(const Configuration& configuration, NodeId id) {
   for (const Member& member : all_members(configuration)) {
     if (member.id == id) return member;
@@ -37,13 +37,13 @@ const PeerStatus* find_peer(const Status& status, const Member& member) {
   return peer == status.peers.end() ? nullptr : &*peer;
 }
 
-// A leader is no peer of itself, and well as long as it leads (Fitness).
+// The leader is not in status.peers. It always counts as healthy here, because LeaderEligibility makes an
+// unhealthy leader resign.
 bool is_well(const Status& status, const Member& member) {
   const PeerStatus* peer = find_peer(status, member);
   return peer == nullptr ? status.leader == member : peer->recently_active && peer->is_caught_up;
 }
 
-// Who of them could go on at once.
 std::size_t count_well(const Status& status, const std::vector<Member>& voters) {
   return static_cast<std::size_t>(
       std::ranges::count_if(voters, [&](const Member& voter) { return is_well(status, voter); }));
@@ -51,14 +51,14 @@ std::size_t count_well(const Status& status, const std::vector<Member>& voters) 
 
 bool has_majority(std::size_t well, std::size_t voters) { return well > voters / 2; }
 
-// How many more may fail.
+// Returns how many more of `voters` can fail before the healthy ones lose their majority.
 std::size_t spare(const Status& status, const std::vector<Member>& voters) {
   const std::size_t needed = voters.size() / 2 + 1;
   const std::size_t well = count_well(status, voters);
   return well > needed ? well - needed : 0;
 }
 
-// What every change of members and leader asks for first.
+// Checks the preconditions that all changes of membership or leadership share.
 std::optional<StewardError> obstacle(const Status& status) {
   if (status.role != Role::leader || status.is_transferring) return StewardError::not_leader;
   if (!status.lease_holds || !status.term_has_commit) return StewardError::cannot_commit;
@@ -66,7 +66,7 @@ std::optional<StewardError> obstacle(const Status& status) {
   return std::nullopt;
 }
 
-// The configuration without one half of what a joint one is; nothing here is asked of a joint one.
+// Returns `current` without `member`. `current` must not be joint.
 Configuration without(const Configuration& current, const Member& member) {
   Configuration next = current;
   next.leaves_joint_by_itself = true;
@@ -75,7 +75,8 @@ Configuration without(const Configuration& current, const Member& member) {
   return next;
 }
 
-// Whether the voters of `next` can go on, if they are others than now.
+// Returns the decision to change to `next`. Refuses if the voters change and no majority of the new voters is
+// healthy.
 StewardAnswer change_to(const Status& status, Configuration next) {
   if (next.voters.empty()) return refuse(StewardError::only_voter);
   if (next.voters != status.configuration.voters &&
@@ -99,7 +100,8 @@ std::optional<StewardError> why_not_lead(const Status& status, const Candidacies
   return std::nullopt;
 }
 
-// The highest priority; among equals who has most of the log, then the lowest id.
+// Returns the best peer that can lead and satisfies `may_lead`, or nullptr. Prefers the highest priority,
+// then the longest log, then the lowest id.
 template <class MayLead>
 const PeerStatus* best_candidate(const Status& status, const Candidacies& candidacies, MayLead&& may_lead) {
   const PeerStatus* best = nullptr;
@@ -115,7 +117,7 @@ const PeerStatus* best_candidate(const Status& status, const Candidacies& candid
 
 }  // namespace
 
-// ---- what is seen ----
+// ---- Ticks and observations ----
 
 std::optional<Decision> Stewardship::tick(const Core& core, const Candidacies& candidacies) {
   ++now_;
@@ -148,7 +150,7 @@ std::optional<Decision> Stewardship::abdicate(const Core& core, const Candidacie
   return *next ? Decision(HandOver{.to = **next}) : StepDown{};
 }
 
-// Every node counts who loses leadership, so that the next leader knows, whoever it is.
+// Every node counts how often each node has lost leadership, so that any future leader has the counts.
 void Stewardship::note_leader(const Core& core) {
   const std::optional<Member> leader = core.leader();
   if (!leader || (reign_ && reign_->term == core.term())) return;
@@ -180,8 +182,9 @@ void Stewardship::watch(const Status& status, const Candidacies& candidacies) {
   }
 }
 
-// Whoever was asked for its priority and does not lead cannot, for a reason that is not seen from here. Each
-// attempt stops proposals for a moment.
+// If the handover ended and this node still leads, the target could not take over, for a reason that is not
+// visible here. Each attempt briefly blocks proposals, so the failure counts as a lost leadership and
+// lengthens the wait before the next attempt.
 void Stewardship::note_failed_hand_over(const Status& status) {
   if (!asked_ || status.is_transferring) return;
   ++records_[asked_->id].leaderships_lost;
@@ -206,29 +209,32 @@ Stewardship::Record Stewardship::record_of(NodeId id) const {
   return record == records_.end() ? Record{} : record->second;
 }
 
-// ---- what a leader does by itself ----
+// ---- The leader's automatic decisions ----
 
-// Until a returning voter is promoted, the cluster tolerates fewer failures than its size promises. A node
-// that comes and goes still causes at most two changes per `gone_ticks`.
+// A new member must first stay healthy for `settled_ticks`. A former voter is promoted without that wait,
+// because until then the cluster tolerates fewer failures than its size promises. A node that comes and goes
+// still causes at most two changes per `gone_ticks`.
 bool Stewardship::may_vote(const Status& status, const Member& learner) const {
   const auto watched = watches_.find(learner);
   const PeerStatus* peer = find_peer(status, learner);
   if (watched == watches_.end() || peer == nullptr) return false;
   if (watched->second.is_new) return was_well_for(learner, limits_.settled_ticks);
-  // A node that is unfit to lead can still vote, if it shows that its disk stores the log.
+  // A node that is not eligible to lead can still vote, if it shows that its disk stores the log.
   return was_well_for(learner, 0) || (is_well(status, learner) && peer->match >= status.commit);
 }
 
 std::vector<Member> Stewardship::settled_learners(const Status& status) const {
   std::vector<Member> settled = status.configuration.learners;
   std::erase_if(settled, [&](const Member& learner) { return !may_vote(status, learner); });
-  // Of two voters each needs the other, and the cluster would stop with either. The second waits for a third.
+  // Two voters tolerate no failure: losing either one stops the cluster. So a second node stays a learner
+  // until a third is ready.
   if (status.configuration.voters.size() == 1 && settled.size() == 1) settled.clear();
   return settled;
 }
 
-// As many as leave an odd number of `voters`, and enough of them: with an even number one failure less is
-// survived than the number promises.
+// Returns as many inactive voters as can be demoted while leaving an odd number of voters, and at least
+// `min_voters`. An even number tolerates no more failures than the next smaller odd number. `voter_count`
+// includes the learners that the same change promotes.
 std::vector<Member> Stewardship::gone_voters(const Status& status, std::size_t voters) const {
   std::vector<std::pair<std::uint64_t, Member>> silent;
   for (const auto& [member, watched] : watches_) {
@@ -236,7 +242,7 @@ std::vector<Member> Stewardship::gone_voters(const Status& status, std::size_t v
       silent.emplace_back(watched.heard_at, member);
     }
   }
-  std::ranges::sort(silent);  // who is gone for longest first
+  std::ranges::sort(silent);  // The voter that has been inactive for longest comes first.
   std::size_t count = silent.size();
   while (count > 0 && (voters < limits_.min_voters + count || (voters - count) % 2 == 0)) --count;
   std::vector<Member> gone;
@@ -263,8 +269,9 @@ std::optional<Decision> Stewardship::improve_members(const Status& status) const
   return *answer;
 }
 
-// A leader that is not sound must lead as long as nobody else is, and goes as soon as somebody says so: on a
-// guess, such nodes would pass leadership round.
+// A leader that is not sound (see Candidacy) hands over as soon as a peer reports that it is sound. It waits
+// for an explicit report, because otherwise unsound nodes would pass leadership around in a circle. A sound
+// leader hands over only to a higher priority, and not if an operator chose it.
 std::optional<Decision> Stewardship::improve_leader(const Status& status, const Candidacies& candidacies) {
   const PeerStatus* best = nullptr;
   if (!is_sound(candidacies, status.leader->id)) {
@@ -290,7 +297,7 @@ const PeerStatus* Stewardship::find_better(const Status& status, const Candidaci
   });
 }
 
-// ---- what others ask for ----
+// ---- Requests from joining nodes and from operators ----
 
 StewardAnswer Stewardship::take_in(const Core& core, const Member& asker) const {
   const Status status = core.status();

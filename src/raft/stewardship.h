@@ -1,15 +1,21 @@
-// Stewardship: who becomes and stays a member, who votes, and who leads (docs/protocol.md, rules 11, 12 and
-// 16). A leader's steward takes in who comes without a log, lets learners vote once they have caught up, lets
-// voters that are gone only learn, and moves leadership away from who is not fit, and then to the highest
-// priority that is well. It never removes anybody: that is an operator's. Passive: it asks the core, and
-// answers with what to do.
+// MembershipPolicy decides which nodes are members, which of them vote, and which one leads
+// (docs/protocol.md, rules 11, 12 and 16). It is an optional companion of a Core. On the leader, it
+//   - admits new nodes as learners, and promotes learners that have caught up,
+//   - demotes unresponsive voters to learners,
+//   - moves leadership away from a node that is not eligible to lead, and
+//   - moves leadership to the healthy voter with the highest priority.
 //
-//   const auto decision = stewardship.tick(core, candidates);  // after each tick of the core
-//   ... = stewardship.take_in(core, asker);                    // and whenever somebody asks for something
+// The policy never removes a node on its own; only an operator does. A member is "healthy" if it has
+// responded within the election timeout and is caught up.
 //
-// A decision is carried out at once or not at all: by Core::propose_configuration (which may still refuse),
-// Core::transfer_leadership or Core::step_down. Owned by: whoever drives a Core, beside it. The core's
-// thread.
+// The policy is passive. It inspects the core and returns decisions:
+//
+//   const auto decision = policy.tick(core, candidacies);  // After each tick of the core.
+//   const auto result = policy.take_in(core, applicant);   // When a node asks to join.
+//
+// The caller must carry out a decision immediately or discard it. The three kinds map to
+// Core::propose_configuration(), which may still reject the change, Core::transfer_leadership() and
+// Core::step_down(). Used only on the core's thread.
 #pragma once
 
 #include <cstddef>
@@ -26,30 +32,31 @@
 
 namespace parley::raft {
 
-// In ticks of the core; the defaults are for ticks of 20 ms.
+// Durations are in ticks of the core. The defaults assume ticks of 20 ms.
 struct StewardshipLimits {
-  std::size_t max_members = 9;  // voters and learners
-  std::size_t min_voters = 3;   // whoever is gone, so many stay voters
-  // Nobody takes the place of a member that was heard within this time.
+  std::size_t max_members = 9;  // Voters and learners together.
+  std::size_t min_voters = 3;   // Automatic demotion never leaves fewer voters than this.
+  // A new incarnation may replace a member only after that member has been inactive for this long.
   std::uint64_t lives_ticks = 250;
   // A new member becomes a voter after it has kept up for this long without a break. A demoted voter that
   // returns does not wait: it is promoted as soon as its log is current.
   std::uint64_t settled_ticks = 100;
-  // A voter that is silent for so long is gone.
+  // A voter that has been inactive for this long may be demoted.
   std::uint64_t gone_ticks = 500;
-  // Leadership moves to a higher priority that was well for so long; doubled each time that the node lost it.
+  // A voter with a higher priority than the leader takes over after being healthy for this long. The wait
+  // doubles each time that the node loses leadership.
   std::uint64_t patience_ticks = 1'500;
-  // What doubled the waits is forgotten when all has been well for so long.
+  // A node's earlier losses of leadership stop doubling its wait once it has led for this long.
   std::uint64_t forgiven_ticks = 90'000;
 };
 
 struct ChangeMembers {
-  Configuration next;  // for Core::propose_configuration
+  Configuration next;  // The argument for Core::propose_configuration().
   bool operator==(const ChangeMembers&) const = default;
 };
 struct HandOver {
   Member to;
-  bool by_order = false;  // for Core::transfer_leadership
+  bool by_order = false;  // True if an operator asked for it. Pass it to Core::transfer_leadership().
   bool operator==(const HandOver&) const = default;
 };
 struct StepDown {
@@ -57,74 +64,84 @@ struct StepDown {
 };
 using Decision = std::variant<ChangeMembers, HandOver, StepDown>;
 
+// The reason why MembershipPolicy rejected a request. A comment that begins with method names applies only to
+// those methods.
 enum class StewardError : std::uint8_t {
-  not_leader,        // or about to hand over: ask whoever leads
-  cannot_commit,     // the leader has no majority that it is in touch with, or has only begun: ask again
-  change_under_way,  // one at a time: ask again
-  already_member,    // add
-  id_lives,          // take_in, add: another node with this id was heard a moment ago
-  too_many_members,  // take_in, add
-  not_member,        // remove, replace, transfer
-  still_alive,       // replace
-  only_voter,        // nobody would be left
-  loses_majority,    // of the voters left too few are in touch and have caught up; `nodes`: who is not
-  loses_spare,       // remove: the rest would do, until one more fails; `force` does it
-  not_a_voter,       // transfer
-  silent,            // transfer: it is not in touch
-  behind,            // transfer: it has not caught up
-  not_fit,           // transfer: it says that it cannot lead
-  nobody_fit,        // transfer to whoever is best: there is no other
+  not_leader,        // This node is not the leader, or is handing over. Ask the leader.
+  cannot_commit,     // The leader has no active quorum, or no commit in its term yet. Retry.
+  change_under_way,  // Another membership change is in progress. Retry.
+  already_member,    // add: a member already has this id.
+  id_lives,          // take_in, add: another incarnation with this id was active recently.
+  too_many_members,  // take_in, add: the cluster already has `max_members` members.
+  not_member,        // remove, replace, transfer: no member has this id.
+  still_alive,       // replace: the member is still active.
+  only_voter,        // The change would leave no voter.
+  loses_majority,    // Too few of the remaining voters are healthy.
+  loses_spare,       // remove: the remaining voters could not tolerate a failure. `force` overrides.
+  not_a_voter,       // transfer: the target is not a voter.
+  silent,            // transfer: the target has not responded within the election timeout.
+  behind,            // transfer: the target has not caught up.
+  not_fit,           // transfer: the target reports that it cannot lead.
+  nobody_fit,        // transfer without a target: no other voter can lead.
 };
 struct StewardRefusal {
   StewardError why = StewardError::not_leader;
-  std::vector<NodeId> nodes{};
+  std::vector<NodeId> nodes{};  // For `loses_majority`: the voters that are not healthy.
   bool operator==(const StewardRefusal&) const = default;
 };
-// Nothing to do: it is so already.
+// The result of a request: a decision, a refusal, or nullopt if the cluster is already as requested.
 using StewardAnswer = std::expected<std::optional<Decision>, StewardRefusal>;
 
 class Stewardship {
  public:
   explicit Stewardship(StewardshipLimits limits = {}) : limits_(limits) {}
 
-  // With each tick, after the core's, whatever its role: who follows learns who leads and who loses it. At
-  // most one decision, and only a leader's.
+  // Call this after every Core::tick() in every role, because followers also track which nodes lose
+  // leadership. Only a leader returns a decision.
   [[nodiscard]] std::optional<Decision> tick(const Core& core, const Candidacies& candidacies);
 
-  // Between two ticks, once this node has found that it is not fit: what it gives back would go into its log
-  // again.
+  // Returns the decision that makes this ineligible leader hand over or step down, or nullopt while a
+  // handover is pending. tick() does this too. Call it between ticks as soon as the node becomes ineligible,
+  // so that writes which the node returns for a retry are not appended to its own log again.
   [[nodiscard]] std::optional<Decision> abdicate(const Core& core, const Candidacies& candidacies);
 
-  // `asker` runs and has no log. It becomes a learner, and takes the place of a member with its id that is
-  // gone. It may ask as often as it likes.
+  // Admits `applicant`, a running node with an empty log, as a learner. If an inactive member has the same
+  // id, the applicant replaces it. Repeating the request is harmless.
   [[nodiscard]] StewardAnswer take_in(const Core& core, const Member& asker) const;
 
-  // An operator's orders. `add`: as take_in, but a member with this id is in the way.
+  // The next four methods handle an operator's requests.
+  //
+  // Like take_in(), but fails if any member already has this id.
   [[nodiscard]] StewardAnswer add(const Core& core, const Member& added) const;
+  // Removes a member. Unless `force` is set, fails if the cluster would lose its ability to tolerate a
+  // failure.
   [[nodiscard]] StewardAnswer remove(const Core& core, NodeId id, bool force) const;
-  // The log of this member is gone for good. It votes no more; whoever comes with its id next, and without a
-  // log, takes its place.
+  // Declares that this member's log is permanently lost, and demotes the member to a learner. The next node
+  // that joins with the same id and an empty log replaces it.
   [[nodiscard]] StewardAnswer replace(const Core& core, NodeId id) const;
-  // `to`: none for whoever is best but this node. The next leader stays, whatever its priority, until it
-  // falls.
+  // Transfers leadership to the node `to`, or to the best other voter if `to` is none. The new leader is not
+  // displaced by higher priorities for as long as it leads.
   [[nodiscard]] StewardAnswer transfer(const Core& core, const Candidacies& candidacies, NodeId to) const;
 
  private:
-  // What this leader has seen of a member, in ticks.
+  // This leader's observations of one peer. Times are ticks.
   struct Watch {
     std::uint64_t heard_at = 0;
-    std::optional<std::uint64_t> well_since;  // in touch and caught up without a break
-    bool is_new = false;                      // this leader added the member, which has not been a voter yet
+    // The start of the current unbroken period in which the peer was healthy and eligible to lead.
+    std::optional<std::uint64_t> well_since;
+    bool is_new = false;  // True if this leader added the member and the member has not been a voter yet.
   };
-  // What outlives a leader's term, by id: how often.
+  // The history of one node id, which is kept across terms.
   struct Record {
     std::uint32_t leaderships_lost = 0;
   };
+  // One node's period as the leader.
   struct Reign {
     Member leader;
     Term term;
     std::uint64_t since = 0;
-    bool has_watched = false;  // `watches_` has the members that this node inherited as the leader
+    // True once `peer_health_` covers the members that this node inherited on becoming the leader.
+    bool has_watched = false;
   };
 
   void note_leader(const Core& core);
@@ -138,15 +155,16 @@ class Stewardship {
   [[nodiscard]] std::vector<Member> gone_voters(const Status& status, std::size_t voters) const;
   [[nodiscard]] std::optional<Decision> improve_members(const Status& status) const;
   [[nodiscard]] std::optional<Decision> improve_leader(const Status& status, const Candidacies& candidacies);
-  // Of a higher priority, and well for long.
+  // Returns the best voter that has a higher priority than the leader and has been healthy for long enough,
+  // or nullptr.
   [[nodiscard]] const PeerStatus* find_better(const Status& status, const Candidacies& candidacies) const;
 
   StewardshipLimits limits_;
   std::uint64_t now_ = 0;
-  std::optional<Reign> reign_;       // of who led last
-  std::map<Member, Watch> watches_;  // in this node's own reign
+  std::optional<Reign> reign_;       // Of the most recent known leader.
+  std::map<Member, Watch> watches_;  // Filled only while this node leads.
   std::map<NodeId, Record> records_;
-  std::optional<Member> asked_;  // to lead, for its priority; did it?
+  std::optional<Member> asked_;  // The target of an automatic handover whose outcome is not known yet.
   Abdication abdication_;
 };
 

@@ -1,8 +1,10 @@
-// StoredPlaces: how far each member had its log on disk, and in which term it had said so, as far as this
-// node knows (docs/protocol.md, rule 14). Members tell each other: one that has less, or is in an earlier
-// term, has lost what it had acknowledged, since its folder was put back from a copy or its disk had lied,
-// and must not vote with what is left. Passive. Owned by: whoever drives a Core, beside it. The core's
-// thread.
+// DurablePositions detects that a member's log has been rolled back (docs/protocol.md, rule 14). It records
+// the highest (term, index) that each member is known to have stored, and the members exchange these records.
+// If a member later has an older term, or a shorter log in the same term, it has lost data that it
+// acknowledged: its data folder was restored from an old copy, or its disk ignored a sync. Such a member must
+// not vote.
+//
+// The class is a passive, optional companion of a Core. Used only on the core's thread.
 #pragma once
 
 #include <map>
@@ -12,9 +14,9 @@
 
 namespace parley::raft {
 
-// Acknowledged to the leader of this term, or stored as that leader: up to here. In this term its log never
-// ends before it, and the term is on its disk. (In a later one it may: a new leader overrides what was not
-// committed, also by entries of earlier terms.)
+// States that `member` had stored `term`, and its log up to `index`, either as the leader of that term or in
+// an acknowledgement to that leader. Within `term`, the member's log never ends before `index`. In a later
+// term it may, because a new leader can overwrite uncommitted entries, even with entries of earlier terms.
 struct StoredPlace {
   Member member;
   Term term;
@@ -24,16 +26,20 @@ struct StoredPlace {
 
 class StoredPlaces {
  public:
-  // `remembered`: what all() was when the log was last told it.
+  // `remembered` is the result of all() that was last saved to disk.
   StoredPlaces(const Member& self, const std::vector<StoredPlace>& remembered);
 
-  // Now and then: a leader sees how far it and the others are. Who is no member is forgotten.
+  // Call this periodically. On a leader, records how far each member has stored the log. In every role,
+  // forgets nodes that are no longer members.
   void look(const Core& core);
+  // Merges in the records that a peer has sent.
   void hear(const std::vector<StoredPlace>& known);
 
-  // One whose present term and last entry are these had more.
+  // Returns true if `member`, whose current term is `term` and whose log ends at `last`, is known to have
+  // stored more than that.
   [[nodiscard]] bool has_lost(const Member& member, Term term, Index last) const;
   [[nodiscard]] std::vector<StoredPlace> all() const;
+  // Returns the recorded index of `member`, or 0 if there is no record.
   [[nodiscard]] Index index_of(const Member& member) const;
 
  private:

@@ -1,5 +1,8 @@
-// The words of replication as types: terms, entries, members, what is stored, what recovery brings back.
-// Owned by: nobody, values. Any thread.
+// The value types of the Raft library: terms, members, configurations, log entries, the batches that are
+// written to disk, and the log that is recovered from disk after a restart.
+//
+// Throughout src/raft, "stored" means synced to this node's disk, "Raft thesis" is Diego Ongaro's "Consensus:
+// Bridging Theory and Practice", and "rule N" refers to docs/protocol.md.
 #pragma once
 
 #include <compare>
@@ -19,37 +22,43 @@ using base::NodeId;
 using base::Payload;
 
 using Term = base::StrongId<struct TermTag>;
-// A place in the log; chat calls the same number a position.
+// The index of a log entry. The first entry has index 1. The chat layer calls the same number a position.
 using Index = base::Position;
 
-// A node in one of its lives. A wiped node comes back as another member (docs/protocol.md, rule 2).
+// One incarnation of a node. A node that has lost its log comes back with a new incarnation, and so counts as
+// a different member (docs/protocol.md, rule 2).
 struct Member {
   NodeId id;
   Incarnation incarnation;
   auto operator<=>(const Member&) const = default;
 };
 
-// Who votes and who only listens. Joint while `outgoing_voters` is not empty (Raft thesis 4.3): both
-// majorities decide. Every list is sorted by id, an id stands in one role at most in each half. Effective
-// when appended.
+// The voters and learners of a cluster. A configuration takes effect on a node as soon as it is appended to
+// that node's log, whether or not it is committed.
+//
+// A configuration is joint while `outgoing_voters` is not empty (Raft thesis 4.3). Every decision then needs
+// a majority of `voters` (the incoming half) and a majority of `outgoing_voters` (the outgoing half). The
+// four lists of current members are sorted by id, and an id has at most one role in each half.
 struct Configuration {
   std::vector<Member> voters;
   std::vector<Member> outgoing_voters;
   std::vector<Member> learners;
-  std::vector<Member>
-      next_learners;  // voters of the outgoing half that become learners when the joint one is left
+  // Outgoing voters that become learners when the cluster leaves the joint configuration.
+  std::vector<Member> next_learners;
+  // If true, the leader leaves the joint configuration automatically once it is committed.
   bool leaves_joint_by_itself = false;
-  // The last that were members and are none, or will be none once a joint one is left; the latest last. These
-  // lives do not come back.
+  // The most recently removed members, oldest first, including members that will be gone once the joint
+  // configuration is left. These incarnations must not rejoin. The caller maintains the list with
+  // remember_removed().
   std::vector<Member> removed{};
   bool operator==(const Configuration&) const = default;
 };
 
 enum class EntryKind : std::uint8_t {
-  founding = 1,       // entry 1 of every log: encoded Founding
-  no_op = 2,          // no data: the first entry of a leader's term, or a probe of the followers' disks
-  configuration = 3,  // encoded Configuration
-  command = 4,        // bytes that only the state machine understands
+  founding = 1,       // Entry 1 of every log. Holds an encoded BootstrapRecord.
+  no_op = 2,          // Holds no data. Starts a leader's term, or probes the followers' disks.
+  configuration = 3,  // Holds an encoded Configuration.
+  command = 4,        // Holds bytes that only the state machine interprets.
 };
 
 struct Entry {
@@ -60,67 +69,76 @@ struct Entry {
   bool operator==(const Entry&) const = default;
 };
 
-// What entry 1 holds (docs/protocol.md, rule 1).
+// The content of entry 1, which the nodes agree on when they bootstrap a cluster (docs/protocol.md, rule 1).
 struct Founding {
   Configuration configuration;
   base::ClusterId cluster_id;
-  std::string state_seed;  // 32 random bytes for the state machine
+  std::string state_seed;  // 32 random bytes for the state machine.
   bool operator==(const Founding&) const = default;
 };
 
-// Term and vote: on disk before any message that depends on them (Raft thesis 3.8).
+// The current term and vote. Both must be stored before any message that depends on them is sent (Raft
+// thesis 3.8).
 struct HardState {
   Term term;
   std::optional<Member> voted_for;
   bool operator==(const HardState&) const = default;
 };
 
-// Everything up to `index` is in the state machine's synced state; the log may begin after it. So it has what
-// else the entries before it said. Index 0: nothing is.
+// The metadata of a snapshot. The state machine has synced the effects of all entries up to `index`, so the
+// log may begin after that index. This struct keeps the other information that Raft needs from the discarded
+// entries. Index 0 means that nothing has been compacted.
 struct CompactionPoint {
   Index index;
   Term term;
-  Configuration configuration{};  // as of `index`
-  Founding founding{};            // entry 1
-  std::string state_file{};       // of this node, in its folder; empty: the one that it began with
+  Configuration configuration{};  // The configuration in effect at `index`.
+  Founding founding{};            // The content of entry 1.
+  // The name of the state file in this node's data folder. Empty for the file that the node started with.
+  std::string state_file{};
   bool operator==(const CompactionPoint&) const = default;
 };
 
-// One unit of work for the disk: one write, one sync. Stored in the order of their numbers.
+// One unit of work for the disk, which takes one write and one sync. Batches must be stored in the order of
+// their numbers.
 struct StorageBatch {
-  std::uint64_t number = 0;  // counts from 1 since this process started; told back by Core::persisted
+  // Counts from 1 in each new Core. Pass it to Core::persisted() when the batch is stored.
+  std::uint64_t number = 0;
   std::optional<HardState> hard_state;
-  // A snapshot takes the log's place: the state up to this point is in its synced file, and this batch
-  // switches to it (docs/protocol.md, rule 8), before its entries. What follows the point in the log stays
-  // only if the log has an entry of that index and term.
+  // If set, the log must switch to this snapshot before it stores `entries` (docs/protocol.md, rule 8). The
+  // snapshot's file is already synced. Entries after the point are kept only if the log has an entry with the
+  // point's index and term.
   std::optional<CompactionPoint> installed;
-  std::vector<Entry> entries;  // a first index at or below the last one stored overrides the suffix
+  // If the log already has an entry at the first of these indexes, that entry and all later ones are
+  // replaced.
+  std::vector<Entry> entries;
   bool operator==(const StorageBatch&) const = default;
 };
 
-// From `first` on, until the next run begins, entries have this term.
+// A run of consecutive entries that have the same term. The run extends from `first` to the start of the next
+// run.
 struct TermRun {
   Index first;
   Term term;
   bool operator==(const TermRun&) const = default;
 };
 
-// A configuration (or founding) entry of the log, decoded.
+// The decoded configuration of a configuration entry or of entry 1, with the index of that entry.
 struct ConfigurationAt {
   Index index;
   Configuration configuration;
   bool operator==(const ConfigurationAt&) const = default;
 };
 
-// What the log on disk gave back, and what a core starts from. Bounded in memory however long the log is:
-// older entries stay on disk and are asked for (FetchRequest).
+// The log as it was read from disk, from which a Core starts. Only the newest entries need to be in memory,
+// however long the log is. The core asks for older entries with a FetchRequest.
 struct RecoveredLog {
   HardState hard_state;
   CompactionPoint compaction;
-  Index last;                                   // of the log; compaction.index if it is empty
-  std::vector<TermRun> terms;                   // of every entry after the compaction point
-  std::vector<ConfigurationAt> configurations;  // of every such entry after the compaction point
-  std::vector<Entry> entries;  // the newest ones without a gap, ending with `last`; may be fewer than all
+  Index last;                                   // The last index, or compaction.index if the log is empty.
+  std::vector<TermRun> terms;                   // Covers every entry after the compaction point.
+  std::vector<ConfigurationAt> configurations;  // All configurations after the compaction point.
+  // The newest entries, without gaps and ending at `last`. Older entries may be left out.
+  std::vector<Entry> entries;
   bool operator==(const RecoveredLog&) const = default;
 };
 

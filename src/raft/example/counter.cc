@@ -1,5 +1,6 @@
-// A counter on three nodes in one process. The network loses every fifth message, and a leader dies and comes
-// back. Every addition counts once, and each node can be asked for the sum.
+// A complete example of the Raft library: a counter that is replicated on three nodes in one process. The
+// network loses one message in five, and a leader crashes and later restarts. Every addition still takes
+// effect exactly once, and every node serves a linearizable read of the sum.
 #include <fmt/core.h>
 
 #include <array>
@@ -16,10 +17,10 @@ namespace raft = parley::raft;
 
 namespace {
 
-// What a real node writes to a disk and syncs.
+// Stands in for the data that a real node writes to disk and syncs.
 struct Disk {
   raft::HardState hard_state;
-  std::vector<raft::Entry> entries;  // from index 1 on, since nothing is ever compacted here
+  std::vector<raft::Entry> entries;  // Starts at index 1, because this example never compacts the log.
 
   void store(const raft::StorageBatch& batch) {
     if (batch.hard_state) hard_state = *batch.hard_state;
@@ -39,8 +40,8 @@ struct Disk {
   }
 };
 
-// What is replicated. A command is "REQUEST AMOUNT". One that comes again, because its sender did not know
-// what had become of it, changes nothing.
+// The replicated state machine. A command is the text "REQUEST_NUMBER AMOUNT". A client that does not know
+// the outcome of a command proposes it again, so commands with an already applied request number are ignored.
 struct Counter {
   std::uint64_t sum = 0;
   std::uint64_t last_request = 0;
@@ -60,7 +61,7 @@ struct Counter {
 struct Node {
   Disk disk;
   Counter counter;
-  std::optional<raft::Core> core;  // nothing: it is dead
+  std::optional<raft::Core> core;  // Empty while the node is down.
   std::optional<raft::Index> may_read_at;
 };
 
@@ -78,12 +79,13 @@ struct Cluster {
   }
 
   void start(std::size_t i) {
-    nodes[i].counter = {};  // made anew from the log
+    nodes[i].counter = {};  // The counter is rebuilt from the log.
     nodes[i].core.emplace(raft::Config{.self = founding.configuration.voters[i], .seed = random.next()},
                           nodes[i].disk.recover(), raft::Index());
     if (nodes[i].disk.entries.empty()) nodes[i].core->found(founding);
   }
 
+  // Delivers the pending messages, ticks every running node, and carries out each node's Output.
   void tick() {
     for (const raft::Message& message : std::exchange(network, {})) {
       Node& to = nodes[message.to.id.value() - 1];
@@ -112,17 +114,19 @@ struct Cluster {
     }
   }
 
-  // Proposes until it is done; now and then anew, since a leader may have died with it.
+  // Returns once the leader has applied the addition. Proposes it again every 20 ticks, because the entry may
+  // have been lost with a crashed leader.
   void add(std::uint64_t request, std::uint64_t amount) {
     for (int ticks = 0;; ++ticks, tick()) {
       Node& leader = nodes[wait_for_leader()];
       if (leader.counter.last_request >= request) return;
       const raft::Payload command(fmt::format("{} {}", request, amount));
-      if (ticks % 20 == 0 && !leader.core->propose(command)) ticks = -1;  // refused: at once again
+      // If rejected, retry on the next tick.
+      if (ticks % 20 == 0 && !leader.core->propose(command)) ticks = -1;
     }
   }
 
-  // Linearizable: all that was added before it began is in it.
+  // A linearizable read: the result includes every addition that completed before the call.
   std::uint64_t read(Node& node) {
     for (node.may_read_at.reset(); !node.may_read_at; tick()) node.core->read(1);
     while (node.counter.applied < *node.may_read_at) tick();
