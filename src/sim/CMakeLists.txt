@@ -1,6 +1,6 @@
 parley_library(parley_sim_disk SOURCES faulty_file_system.cc DEPENDS parley_wal parley_base)
 
-# The node that ships, in virtual time.
+# The simulator: runs the production code of whole nodes in virtual time.
 parley_library(parley_sim_shipped
   SOURCES scheduler.cc shipped/cluster.cc shipped/core_watch.cc shipped/failover.cc shipped/history.cc shipped/late_node.cc shipped/ledger.cc
     shipped/links.cc shipped/nemesis.cc shipped/node.cc shipped/node_life.cc shipped/old_copies.cc shipped/operator.cc shipped/people.cc

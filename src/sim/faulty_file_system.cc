@@ -13,6 +13,7 @@ namespace {
 using wal::DiskError;
 using wal::DiskResult;
 
+// How many of a sector's newest unsynced versions are candidates for surviving a power failure.
 constexpr std::size_t kMaxVersions = 3;
 
 std::string folder_of(const std::string& path) {
@@ -63,7 +64,8 @@ class FaultyFileSystem::Handle final : public RandomAccessFile {
     if (const auto error = disk_.begin_operation()) return failed("truncate", path_, *error);
     Inode& inode = disk_.inodes_.at(inode_);
     if (size_bytes >= inode.cached.size()) return {};
-    // What was there may still be there after a power failure: the new length is durable with the next sync.
+    // The new length becomes durable only with the next sync, so the old data may reappear after a power
+    // failure.
     inode.cached.resize(size_bytes);
     const std::uint64_t sectors = (size_bytes + kSectorBytes - 1) / kSectorBytes;
     if (inode.dirty.size() > sectors) inode.dirty.resize(sectors);
@@ -166,7 +168,8 @@ void FaultyFileSystem::crash() {
   process_is_gone_ = false;
   faults_.clear();
   next_sync_fails_ = false;
-  // A journal keeps the order of changes, but nothing that we rely on: half of the time any subset stays.
+  // A journaling file system keeps name changes in order, but Parley must not rely on that. In half of the
+  // crashes, an arbitrary subset of the changes survives instead of a prefix.
   const bool keeps_order = coin();
   for (const NameChange& change : pending_names_) {
     if (coin()) {
@@ -176,7 +179,8 @@ void FaultyFileSystem::crash() {
     }
   }
   pending_names_.clear();
-  // What is in a folder goes with it. A folder comes before those that are in it.
+  // A lost folder takes its contents with it. One pass is enough, because the set lists parents before their
+  // children.
   std::erase_if(durable_folders_, [this](const std::string& folder) {
     const std::string parent = folder_of(folder);
     return parent != "." && !durable_folders_.contains(parent);
@@ -337,7 +341,7 @@ DiskResult<std::vector<std::string>> FaultyFileSystem::list(const std::string& p
   const std::scoped_lock lock(mutex_);
   if (const auto error = begin_operation()) return failed("list", path, *error);
   std::vector<std::string> names;
-  // All names in a folder begin with its path, except those in the current folder.
+  // Every path in a folder begins with the folder's path, unless the folder is ".".
   const std::string prefix = path == folder_of("") ? "" : path;
   for (auto at = cached_names_.lower_bound(prefix);
        at != cached_names_.end() && at->first.starts_with(prefix); ++at) {
@@ -431,8 +435,9 @@ std::optional<int> FaultyFileSystem::sync(InodeId id) {
   }
   Inode& inode = inodes_.at(id);
   if (error) {
-    // Some of it reached the disk; the rest counts as written from now on. What a dead process had written
-    // the kernel still has.
+    // A failed sync writes a random part of the data, and the rest counts as clean from now on. If the
+    // process or the power is gone, the data stays dirty: the kernel still has it, or crash() decides its
+    // fate.
     if (!power_is_off_ && !process_is_gone_) lose_unsynced(inode);
     return error;
   }
@@ -454,10 +459,10 @@ void FaultyFileSystem::put_sector(std::string& content, std::uint64_t sector, st
   content.replace(at, bytes.size(), bytes);
 }
 
-// Writes a seeded part of what was not synced, and forgets the rest. After a power failure that is what reads
-// see; after a failed sync memory still holds all of it.
+// Makes a random subset of the unsynced sectors durable, and marks all sectors clean. Leaves `cached`
+// unchanged, so after a failed sync reads still return all the data until the next power failure.
 void FaultyFileSystem::lose_unsynced(Inode& inode) {
-  std::map<std::uint64_t, std::vector<std::string_view>> older;  // the newest first
+  std::map<std::uint64_t, std::vector<std::string_view>> older;  // By sector, newest version first.
   for (const OldSector& old : std::views::reverse(inode.older)) {
     auto& versions = older[old.sector];
     if (versions.size() < kMaxVersions - 1) versions.emplace_back(old.bytes.data(), old.size_bytes);

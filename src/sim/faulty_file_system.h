@@ -1,9 +1,13 @@
-// FaultyFileSystem: a disk in memory that behaves as badly as a real one may. What was written and not synced
-// can be lost at a power failure, whole or in parts of 512-byte sectors; names, of folders too, are not
-// durable before the folder that they are in is synced; any operation can be made to fail; after a failed
-// fdatasync what it should have written counts as clean, so that the next one succeeds without it (as Linux
-// does); it fills up. The same seed and the same calls give the same faults. Owned by: a test or the
-// simulator. Any thread.
+// FaultyFileSystem is an in-memory disk for tests and the simulator. It can fail in the ways that a real disk
+// can:
+//   - A power failure loses a random subset of the unsynced 512-byte sectors.
+//   - A new, renamed or removed file or folder is durable only after its parent folder has been synced.
+//   - Any operation can be made to fail.
+//   - After a failed fdatasync, the unwritten data counts as clean, so the next sync succeeds without writing
+//     it. Linux behaves in the same way.
+//   - The disk can fill up.
+//
+// The same seed and the same calls produce the same faults. Thread-safe.
 #pragma once
 
 #include <array>
@@ -24,22 +28,22 @@
 
 namespace parley::sim {
 
-// What happens to one operation.
+// A fault that is injected into one disk operation.
 enum class DiskFault : std::uint8_t {
-  fails,         // EIO; a write or sync may have been done in part
-  power_fails,   // the same, and every later one fails until crash()
-  process_ends,  // the same, until kill() or crash()
-  out_of_space,  // ENOSPC, once
+  fails,         // Fails with EIO. A write or sync may have been done in part.
+  power_fails,   // Like `fails`, and every later operation fails until crash().
+  process_ends,  // Like `fails`, and every later operation fails until kill() or crash().
+  out_of_space,  // Fails with ENOSPC.
 };
 
-// What SQLite asks of a file beyond what the log does.
+// A file with the additional operations that SQLite needs.
 class RandomAccessFile : public wal::File {
  public:
-  // How many bytes were there to read.
+  // Returns the number of bytes read, which is less than to.size() at the end of the file.
   [[nodiscard]] virtual wal::DiskResult<std::size_t> read_into(std::uint64_t offset_bytes,
                                                                std::span<char> to) = 0;
   [[nodiscard]] virtual wal::DiskResult<void> truncate(std::uint64_t size_bytes) = 0;
-  // As FaultyFileSystem's, unless the process that opened it is dead.
+  // Calls FaultyFileSystem::fail_next_sync(), unless the process that opened this file has ended.
   virtual void fail_next_sync() = 0;
 };
 
@@ -48,31 +52,33 @@ class FaultyFileSystem final : public wal::FileSystem {
   explicit FaultyFileSystem(std::uint64_t seed) : random_(seed) {}
 
   // --- Faults ---
-  // The operation after `operations` more ones (0: the very next) meets `fault`.
+  // Lets `operations` further operations pass, and injects `fault` into the one after them.
   void inject(DiskFault fault, std::uint64_t operations);
-  // The next sync_data of any file fails.
+  // Makes the next sync_data() of any file fail.
   void fail_next_sync();
   void clear_faults();
-  // Whether an injected fault has happened since inject().
+  // Returns true if a fault has fired since the last inject() or fail_next_sync().
   [[nodiscard]] bool has_injected() const;
-  // The power has failed or the process has ended, and neither crash() nor kill() was called since.
+  // Returns true from an injected power failure or process end until the crash() or kill() that completes it.
   [[nodiscard]] bool is_dead() const;
-  // From now on, no more than this in all files together.
+  // Limits the total size of all files.
   void set_capacity_bytes(std::uint64_t capacity_bytes);
-  // A disk that acknowledges syncs and does nothing.
+  // If `lies` is true, syncs report success but make nothing durable.
   void lie_about_syncs(bool lies);
-  // Power failure: every open handle is dead, of what was not synced a seeded part is lost.
+  // Simulates a power failure. Invalidates all open handles and loses a random part of the unsynced changes.
   void crash();
-  // The process dies, the machine lives: every open handle is dead, nothing is lost.
+  // Simulates the death of the process. Invalidates all open handles but loses no data, because the kernel
+  // keeps running.
   void kill();
 
-  // --- What a test looks at and damages; not counted as operations ---
+  // --- Inspection and damage by tests. These calls do not count as operations. ---
   [[nodiscard]] std::uint64_t operation_count() const;
-  [[nodiscard]] std::uint64_t sync_count() const;  // of sync_data
-  [[nodiscard]] std::uint64_t times_full() const;  // writes that found no space, and who asked for it
+  [[nodiscard]] std::uint64_t sync_count() const;  // The number of successful sync_data() calls.
+  // The number of writes and free-space queries that found the disk full.
+  [[nodiscard]] std::uint64_t times_full() const;
   [[nodiscard]] std::vector<std::string> files() const;
   [[nodiscard]] std::string content(const std::string& path) const;
-  // Made if it is not there; durable at once, with its folders.
+  // Creates or replaces the file. The file and its folders are durable at once.
   void set_content(const std::string& path, std::string content);
   void remove_for_good(const std::string& path);
 
@@ -85,9 +91,9 @@ class FaultyFileSystem final : public wal::FileSystem {
   wal::DiskResult<void> make_folder(const std::string& path) override;
   wal::DiskResult<void> sync_folder(const std::string& path) override;
   wal::DiskResult<std::vector<std::string>> list(const std::string& path) override;
-  wal::DiskResult<wal::DiskRoom> room(const std::string& path) override;  // no operation
+  wal::DiskResult<wal::DiskRoom> room(const std::string& path) override;  // Does not count as an operation.
 
-  // Made if it is not there and may be.
+  // Creates the file if it is missing and `may_create` is true.
   [[nodiscard]] wal::DiskResult<std::unique_ptr<RandomAccessFile>> open_random_access(const std::string& path,
                                                                                       bool may_create);
   [[nodiscard]] bool has_file(const std::string& path) const;
@@ -104,10 +110,11 @@ class FaultyFileSystem final : public wal::FileSystem {
     std::uint16_t size_bytes;
   };
   struct Inode {
-    std::string cached;   // what reads see
-    std::string durable;  // what a power failure leaves
-    // By sector: written since the last sync. Its newest version is in `cached`; `older` has those before it,
-    // in the order of writing: one of the last few may have reached the disk instead.
+    std::string cached;   // The content that reads return.
+    std::string durable;  // The content that is certain to survive a power failure.
+    // `dirty` marks the sectors that were written since the last sync. The newest version of each is in
+    // `cached`, and `older` has the earlier versions in the order of writing. At a power failure, any of the
+    // last few versions may be the one that reached the disk.
     std::vector<bool> dirty;
     std::vector<OldSector> older;
 
@@ -116,23 +123,23 @@ class FaultyFileSystem final : public wal::FileSystem {
       older.clear();
     }
   };
-  // A change of names that its folder has not synced yet. Each happens as a whole or not at all.
+  // A creation, rename or removal whose folder has not been synced yet. Each change is atomic.
   struct NameChange {
     std::string folder;
-    std::string erased;  // empty: none
-    std::string bound;   // empty: none
+    std::string erased;  // The path that is removed, if not empty.
+    std::string bound;   // The path that now names `inode`, if not empty.
     InodeId inode = 0;
   };
   using Names = std::map<std::string, InodeId>;
 
-  // The next operation's number is taken; an error if it has to fail.
+  // Counts one operation. Returns an errno value if the operation must fail.
   [[nodiscard]] std::optional<int> begin_operation();
   [[nodiscard]] bool coin() { return (random_() & 1) != 0; }
   void change_names(NameChange change);
   static void apply(Names& names, const NameChange& change);
   void lose_unsynced(Inode& inode);
   static void put_sector(std::string& content, std::uint64_t sector, std::string_view bytes);
-  // Before it is written.
+  // Must be called before the byte range is overwritten, so that it can save the old sectors.
   static void mark_dirty(Inode& inode, std::uint64_t begin, std::uint64_t end);
   [[nodiscard]] std::uint64_t used_bytes() const;
   [[nodiscard]] std::optional<int> write(InodeId id, std::uint64_t offset_bytes, std::string_view bytes);
@@ -148,11 +155,12 @@ class FaultyFileSystem final : public wal::FileSystem {
   std::set<std::string> durable_folders_;
   std::set<std::string> locked_;
   InodeId next_inode_ = 1;
-  std::uint64_t life_ = 0;  // handles of an earlier one are dead
+  // Incremented by crash() and kill(). Handles of an earlier generation are invalid.
+  std::uint64_t life_ = 0;
   std::uint64_t operations_ = 0;
   std::uint64_t syncs_ = 0;
   std::uint64_t times_full_ = 0;
-  std::map<std::uint64_t, DiskFault> faults_;  // by operation number
+  std::map<std::uint64_t, DiskFault> faults_;  // Keyed by operation number.
   bool next_sync_fails_ = false;
   bool has_injected_ = false;
   bool power_is_off_ = false;

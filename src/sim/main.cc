@@ -1,4 +1,5 @@
-// parley_sim: runs seeds of clusters of the node that ships, in virtual time (docs/testing.md).
+// The command-line program parley_sim. It runs a range of seeds in the simulator, and prints either
+// statistics or the first failure with a command that replays it (docs/testing.md).
 #include <fmt/format.h>
 
 #include <CLI/CLI.hpp>
@@ -18,7 +19,7 @@
 namespace parley::sim {
 namespace {
 
-constexpr std::size_t kLinesOfStory = 80;  // before a violation
+constexpr std::size_t kLinesOfStory = 80;  // How much of a failed run's trace is printed.
 constexpr std::chrono::seconds kProgressEvery{10};
 
 struct Wanted {
@@ -32,7 +33,7 @@ std::optional<std::uint64_t> number_in(std::string_view text) {
   return error == std::errc{} && end == text.data() + text.size() ? std::optional(number) : std::nullopt;
 }
 
-// FROM..TO, or how many from 1 on.
+// Accepts "FROM..TO", or a number N, which means 1..N. Returns false if `text` is invalid.
 bool parse_seeds(const std::string& text, ShippedSeeds& seeds) {
   const std::size_t dots = text.find("..");
   const auto first = dots == std::string::npos ? 1 : number_in(text.substr(0, dots));
@@ -66,7 +67,7 @@ void print_total(const ShippedTotal& total, double spent_s) {
       total.elections, total.writes, total.reads, total.deeds, total.states_compared);
 }
 
-// The run again, with as little as it takes, and what happened last in it.
+// Repeats a failed run with as few faults as still make it fail, and prints the end of its trace.
 void explain(const ShippedOptions& failing) {
   ShippedOptions least = failing;
   least.most_deeds = fewest_deeds(failing);

@@ -1,6 +1,5 @@
-// Rng: the seeded source of every choice in a run. The same on every machine: no std distribution.
-// Owned by: whoever draws, by value; fork() gives a part its own, so that one part's draws do not shift
-// another's. One thread.
+// Rng is the seeded source of every random choice in a simulation. It avoids the standard library's
+// distributions, so that a seed gives the same results on every platform. Not thread-safe.
 #pragma once
 
 #include <chrono>
@@ -12,7 +11,7 @@
 
 namespace parley::sim {
 
-// Virtual time since the beginning of the run, and spans of it.
+// Time is virtual time since the start of the run. Both types count microseconds.
 using Time = std::chrono::microseconds;
 using Duration = std::chrono::microseconds;
 
@@ -29,12 +28,12 @@ class Rng {
     return mixed ^ (mixed >> 31U);
   }
 
-  // In [0, bound); bound > 0.
+  // Returns a number in [0, bound). `bound` must be positive.
   std::uint64_t below(std::uint64_t bound) {
     base::ensure(bound > 0, "a draw needs something to draw from");
     return next() % bound;
   }
-  // In [low, high].
+  // Returns a value in [low, high].
   std::uint64_t between(std::uint64_t low, std::uint64_t high) { return low + below(high - low + 1); }
   Duration between(Duration low, Duration high) {
     const auto span = static_cast<std::uint64_t>((high - low).count());
@@ -54,6 +53,7 @@ class Rng {
     }
   }
 
+  // Returns a separate generator for one component, so that its draws do not shift those of other components.
   Rng fork() { return Rng(next()); }
 
  private:

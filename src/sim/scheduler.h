@@ -1,5 +1,5 @@
-// Scheduler: the virtual clock and the queue of what is to happen. Events at the same time run in the order
-// in which they were scheduled. Owned by: the run. One thread.
+// Scheduler is the simulator's virtual clock and event queue. Events that are due at the same time run in the
+// order in which they were scheduled, which keeps a run deterministic. Not thread-safe.
 #pragma once
 
 #include <cstddef>
@@ -21,15 +21,15 @@ class Scheduler {
   void at(Time when, Action action);
   void after(Duration delay, Action action) { at(now_ + delay, std::move(action)); }
 
-  // Moves the clock to the next event and runs it. False: there is none.
+  // Advances the clock to the next event and runs it. Returns false if no event is queued.
   bool run_next();
 
  private:
-  // What moves about in the heap is small; the actions stay where they are.
+  // The actions are kept outside the heap, so that heap operations move only these small structs.
   struct Event {
     Time when;
     std::uint64_t order;
-    std::size_t slot;  // of its action
+    std::size_t slot;  // An index into `actions_`.
   };
   static bool later(const Event& a, const Event& b) {
     return a.when != b.when ? a.when > b.when : a.order > b.order;
@@ -38,9 +38,9 @@ class Scheduler {
   Time now_{0};
   std::uint64_t scheduled_ = 0;
   std::uint64_t events_run_ = 0;
-  std::vector<Event> heap_;  // the earliest first
+  std::vector<Event> heap_;  // The earliest event is on top.
   std::vector<Action> actions_;
-  std::vector<std::size_t> free_;  // slots
+  std::vector<std::size_t> free_;  // Unused indexes of `actions_`.
 };
 
 }  // namespace parley::sim

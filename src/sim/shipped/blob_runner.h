@@ -1,5 +1,5 @@
-// BlobRunner is to a simulated process what node::BlobThread is to a real one: it runs the blob code that
-// ships, on the node's simulated disk and links.
+// BlobRunner is the simulator's counterpart of node::BlobThread. It runs the production blob code on a node's
+// simulated disk and network. Not thread-safe.
 #pragma once
 
 #include <cstdint>
@@ -49,7 +49,7 @@ class BlobRunner final : private blobs::Ports {
   void read_named(unsigned first_shelf) override;
   void warn(const std::string& /*what*/) override {}
 
-  // Runs `task` and then a step, after the caller has returned.
+  // Schedules `task`, followed by step(), to run after the caller has returned.
   void post(std::move_only_function<void()> task);
   void step();
 
@@ -57,7 +57,7 @@ class BlobRunner final : private blobs::Ports {
   node::PeerFormats formats_;
   node::BlobReadiness readiness_;
   blobs::AskId last_ask_;
-  std::optional<blobs::Members> members_;  // cached for one step
+  std::optional<blobs::Members> members_;  // Cached for the duration of one step.
   bool has_files_ = false;
   std::uint64_t lacking_ = 0;
   blobs::Time wakes_at_ = blobs::Time::max();

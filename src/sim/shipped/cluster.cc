@@ -9,7 +9,8 @@ namespace {
 
 constexpr std::size_t kPeople = 5;
 constexpr Duration kStartsWithin{200'000};
-// Copying a core after each turn is dear.
+// Only one seed in this many compares each core with its previous state, because copying a core after every
+// loop iteration is expensive.
 constexpr std::uint64_t kComparesTurnsOneIn = 8;
 
 std::vector<base::NodeId> ids(std::uint32_t count) {

@@ -1,5 +1,5 @@
-// ShippedCluster: nodes that ship, what is between them, and people who write and read: everything that runs
-// in virtual time, and what watches it. Owned by: a run. One thread.
+// SimulatedCluster owns the parts of one simulation: the scheduler, the network, the nodes, the clients and
+// the checkers. It injects no faults; the scenarios and the nemesis do that. Not thread-safe.
 #pragma once
 
 #include <cstdint>
@@ -20,28 +20,29 @@ struct ClusterOptions {
   WriteTime log_write;
   node::LogRetention retention = kShortLog;
   raft::StewardshipLimits stewardship;
-  bool has_priorities = false;  // each node its id
+  bool has_priorities = false;  // If true, each node's priority equals its id.
 };
 
 class ShippedCluster {
  public:
   ShippedCluster(const ClusterOptions& options, Listener listener);
 
-  // Nodes at slightly different times, and the people with them.
+  // Starts the clients, and schedules the nodes to start at slightly different times.
   void start();
-  // Applies to the present nodes and to those added later.
+  // Sets the status observer of all present nodes and of those added later.
   void observe_status(ShippedNode::StatusObserver observer);
-  // One more, that is to join.
+  // Creates a node that will join through the existing nodes. The caller must start it.
   ShippedNode& add_node();
-  // False: not in time, or something is wrong.
+  // Runs events until `is_done` returns true. Returns false if `timeout` passes first, a checker reports a
+  // violation, or no events are left.
   bool run_until(const std::function<bool()>& is_done, Duration limit);
   void run_for(Duration time);
 
   [[nodiscard]] std::vector<ShippedNode*> everybody() const;
-  // Of the newest term, if any.
+  // Returns the running leader with the highest term, or nullptr if no node leads.
   [[nodiscard]] ShippedNode* leader() const;
 
-  // In the order in which they depend on each other.
+  // These members are declared in dependency order.
   Rng rng;
   Scheduler scheduler;
   const Story story;

@@ -46,14 +46,14 @@ void CoreWatch::check_leader(const raft::Member& member, const Seen& seen) {
     history_.report(fmt::format("nodes {} and {} both lead term {}", leader->second.id.value(),
                                 member.id.value(), term.value()));
   }
-  // By log matching the newest entry that was committed before stands for all before it.
+  // By the log matching property, a leader that has the newest committed entry also has all earlier ones.
   if (const auto newest = ledger_.newest_committed_before(term)) {
     check_has(member, *seen.core, newest->index, newest->term);
   }
 }
 
-// One change at a time (Raft thesis 4.1, 4.3): a leader begins the next one when the one before is committed,
-// and more than one voter comes or goes by way of a joint configuration alone.
+// Checks that a leader starts a change only after the previous one is committed, and that it adds or removes
+// more than one voter only through a joint configuration (Raft thesis 4.1 and 4.3).
 void CoreWatch::check_members(const raft::Member& member, const Seen& seen) {
   const raft::Core& core = *seen.core;
   const raft::Configuration& next = core.configuration();
@@ -81,8 +81,8 @@ void CoreWatch::check_has(const raft::Member& leader, const raft::Core& core, ra
   }
 }
 
-// In one turn a leader may commit, and then change the members or lead no more: it went by what it was
-// before the turn, or by what it is after it.
+// Within one iteration a leader may commit and then change the configuration or step down. So the commit is
+// valid if it fits the role and configuration from either before or after the iteration.
 void CoreWatch::check_commit(const raft::Member& member, const Seen& seen) {
   const raft::Core& core = *seen.core;
   const raft::Index commit = core.commit_index();

@@ -1,6 +1,7 @@
-// CoreWatch: what the consensus cores of all nodes believe, after each of their turns: each is held against
-// raft/invariants.h, against the others and against all disks (Ledger). Contradictions go to the history.
-// Owned by: the run. One thread.
+// ConsensusChecker inspects each node's Raft core after every loop iteration. It checks raft/invariants.h,
+// and Raft's safety properties across all nodes: a term has one leader, a leader has all committed entries, a
+// committed entry is on a majority of the disks (see LogChecker), and the membership changes one step at a
+// time. It reports violations to the HistoryChecker. Not thread-safe.
 #pragma once
 
 #include <cstdint>
@@ -16,18 +17,18 @@ namespace parley::sim {
 
 class CoreWatch {
  public:
-  // `compares_turns`: each core with what it was a turn ago, which takes a copy of it.
+  // If `compares_iterations` is true, each core is also compared with a copy from its previous iteration.
   CoreWatch(History& history, Ledger& ledger, bool compares_turns)
       : history_(history), ledger_(ledger), compares_turns_(compares_turns) {}
 
-  // `core` is there until ended().
+  // Runs all checks. `core` must stay alive until on_process_ended().
   void turned(const raft::Member& member, const raft::Core& core);
   void ended(const raft::Member& member) { seen_.erase(member); }
 
   [[nodiscard]] std::uint64_t elections() const { return leaders_.size(); }
 
  private:
-  // Of a process, after its last turn.
+  // One process's core as of the end of its previous iteration. Only `core` points to the current state.
   struct Seen {
     const raft::Core* core = nullptr;
     raft::Role role = raft::Role::follower;
@@ -40,7 +41,7 @@ class CoreWatch {
   void check_leader(const raft::Member& member, const Seen& seen);
   void check_members(const raft::Member& member, const Seen& seen);
   void check_commit(const raft::Member& member, const Seen& seen);
-  // Those of later terms know what is committed in this one.
+  // Checks that the current leaders of terms after `committed_in` have the entry that was just committed.
   void check_later_leaders(raft::Index index, raft::Term term, raft::Term committed_in);
   void check_has(const raft::Member& leader, const raft::Core& core, raft::Index index, raft::Term term);
 

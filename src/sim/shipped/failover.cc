@@ -14,8 +14,8 @@ constexpr Duration kWithin{20'000'000};
 constexpr Duration kHangs{3'000'000};
 constexpr Duration kLongReign{100'000'000};
 
-// A quiet cluster that has worked for a while, among writes. Its log is kept as it is where people run it:
-// who was away needs no snapshot.
+// A healthy cluster that has been serving writes for a while. It uses the production log retention, so a node
+// that was briefly down needs no snapshot.
 class CalmCluster {
  public:
   explicit CalmCluster(const FailoverOptions& options, const raft::FlowConfig& flow = {})
@@ -73,7 +73,8 @@ std::optional<ShippedFailover> replace_leader(const FailoverOptions& options, Le
 }
 
 bool last_follower_takes_over(std::uint64_t seed) {
-  // It takes some election timeouts to bring it up.
+  // With these slow disks and small appends, the lagging follower needs several election timeouts to catch
+  // up.
   CalmCluster calm({.seed = seed, .log_write = {Duration(15'000), Duration(30'000)}},
                    {.max_append_entries = 2, .max_inflight_appends = 2});
   ShippedCluster& cluster = calm.cluster();
@@ -94,7 +95,7 @@ std::optional<Duration> leader_among_the_ill_stays(std::uint64_t seed) {
   followers[1]->stall_disk(kHangs);
   cluster.run_for(Duration(50'000));
   calm.leader().fill_state_disk(true);
-  // It finds out with its next commit.
+  // The leader notices the full disk at its next commit of the state.
   if (!cluster.run_until([&] { return !calm.leader().status().trouble.empty(); }, kWithin)) {
     return std::nullopt;
   }

@@ -1,5 +1,6 @@
-// What becomes of a cluster of shipped nodes when nothing breaks but its leader (docs/testing.md, J10).
-// Owned by: nobody. Any thread; a run is of one thread.
+// Scripted scenarios that measure how a simulated cluster replaces a failed or unhealthy leader
+// (tests/scenarios.md, F7, J10, J11 and J19). Each function builds its own cluster and runs on the calling
+// thread. Rule numbers refer to docs/protocol.md.
 #pragma once
 
 #include <cstddef>
@@ -12,39 +13,43 @@
 namespace parley::sim {
 
 struct ShippedFailover {
-  std::uint64_t terms = 0;  // that it took: more than 1 is a split vote
-  Duration gap{0};          // until an entry of the new leader was applied
+  std::uint64_t terms = 0;  // How many terms the failover took. More than 1 means a split vote.
+  Duration gap{0};          // The time from the fault until an entry of the new leader was applied.
 };
 
 enum class LeaderTrouble : std::uint8_t {
   killed,
-  disk_hangs,       // for three seconds (rule 11)
-  state_disk_full,  // for good (rule 16)
+  disk_hangs,       // For three seconds (rule 11).
+  state_disk_full,  // Permanently (rule 16).
 };
 
 struct FailoverOptions {
   std::uint64_t seed = 1;
   std::uint32_t nodes = 3;
-  Duration news_spread{500};  // so much later the last peer sees its connection close than the first
+  // The last peer notices a closed connection up to this much later than the first.
+  Duration news_spread{500};
   WriteTime log_write{Duration(100), Duration(500)};
-  Listener listener{};  // is told what happens
+  Listener listener{};  // Receives the trace.
 };
 
-// Nothing: nobody took over.
+// Injects `fault` into the leader of a healthy cluster. Returns nullopt if no other node takes over.
 [[nodiscard]] std::optional<ShippedFailover> replace_leader(const FailoverOptions& options,
                                                             LeaderTrouble trouble);
-// Of three nodes one is a long way behind when the second dies and the leader's state cannot be written any
-// more: only the leader can bring it up. True: it leads in the end.
+// In a cluster of three, one follower is far behind when the other follower crashes and the leader's state
+// disk fills up. Only the unhealthy leader can bring the lagging follower up to date. Returns true if that
+// follower becomes the leader.
 [[nodiscard]] bool last_follower_takes_over(std::uint64_t seed);
-// The states of the leader and of one follower cannot be written, and the disk of the other hangs for three
-// seconds: nobody can lead. How long the leader keeps up the appearance; nothing: until the end.
+// The state disks of the leader and of one follower fill up, and the other follower's disk hangs for three
+// seconds, so no node can lead. Returns the time from the leader noticing its problem until it steps down, or
+// nullopt if it never does.
 [[nodiscard]] std::optional<Duration> leader_among_the_ill_stays(std::uint64_t seed);
-// Of three nodes with priorities the highest is ill each time that it leads, and an operator then chooses
-// another.
 struct IllFavourite {
-  std::vector<Duration> waits;  // until it led again
+  std::vector<Duration> waits;  // For each stall, the time until the preferred node led again.
   bool does_choice_stay = false;
 };
+// In a cluster of three, stalls the disk of the node with the highest priority whenever it becomes the
+// leader, `times` times in all. Then an operator transfers leadership to another node. Returns nullopt if an
+// expected change of leader does not happen.
 [[nodiscard]] std::optional<IllFavourite> favour_the_ill(std::uint64_t seed, std::size_t times);
 // One stall of one node's disk. Node 0 is the leader at the start, and the others are its followers.
 struct DiskStall {
@@ -54,13 +59,14 @@ struct DiskStall {
 };
 enum class Traffic : std::uint8_t {
   steady,
-  single_write,  // the cluster is idle, except for one write at time 0
+  single_write,  // The cluster is idle, except for one write at time 0.
 };
-// Returns how long the leader kept its term, or nothing if it kept the term beyond the end of all stalls.
+// Returns how long the leader kept its term, or nullopt if it kept the term beyond the end of all stalls.
 [[nodiscard]] std::optional<Duration> time_until_leader_resigns(const FailoverOptions& options,
                                                                 Traffic traffic,
                                                                 const std::vector<DiskStall>& stalls);
-// A follower gets no time for so long. True: the leader still leads, in the same term.
+// Freezes one follower for the time `starved`. Returns true if the leader still leads in the same term
+// afterwards.
 [[nodiscard]] bool leader_survives_starved_follower(const FailoverOptions& options, Duration starved);
 
 }  // namespace parley::sim

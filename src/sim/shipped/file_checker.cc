@@ -82,7 +82,7 @@ void FileChecker::check_ready_node(const ShippedNode& node, const Arrival& arriv
   }
 }
 
-// Returns nothing while a change of members is under way.
+// Returns an empty vector while a membership change is in progress.
 std::vector<const ShippedNode*> FileChecker::members() const {
   const std::vector<raft::Configuration> deciding = cluster_.ledger.deciding();
   std::vector<const ShippedNode*> members;

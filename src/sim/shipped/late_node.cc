@@ -21,7 +21,7 @@ LateNode die_while_catching_up(const LateNodeOptions& options) {
   }
   const raft::Index had = late->log_end();
   late->die(Death::killed);
-  // Until the others' logs no longer have what it lacks.
+  // Wait until the leader has compacted entries that the node lacks.
   const auto is_gone = [&] {
     const ShippedNode* const leader = cluster.leader();
     return leader != nullptr && leader->compacted() > had;

@@ -1,5 +1,6 @@
-// A node that was away for long, dies at one step of taking another's state, and comes back (docs/testing.md,
-// J8). Owned by: nobody. Any thread; a run is of one thread.
+// A scripted scenario (tests/scenarios.md, J8): a node is down until it needs a snapshot, crashes at a chosen
+// disk operation while receiving or installing that snapshot, and must still catch up after its restart. The
+// scenario runs on the calling thread.
 #pragma once
 
 #include <cstdint>
@@ -10,14 +11,14 @@ namespace parley::sim {
 
 struct LateNodeOptions {
   std::uint64_t seed = 1;
-  DiskWork work = DiskWork::takes_snapshot;  // or installs_snapshot
-  std::uint64_t operation = 0;               // of the disk, in that work: its last
+  DiskWork work = DiskWork::takes_snapshot;  // Or installs_snapshot.
+  std::uint64_t operation = 0;  // The disk operation of `work` at which the node crashes, counted from 0.
   Death how = Death::killed;
 };
 
 enum class LateNode : std::uint8_t {
-  did_not_die,  // the work has fewer operations
-  came_back,    // with all that was committed
+  did_not_die,  // The work finished before it reached that operation.
+  came_back,    // The node crashed, restarted and caught up with the leader.
   is_stuck,
 };
 

@@ -48,7 +48,7 @@ void Ledger::Disk::store(const raft::StorageBatch& batch) {
   }
 }
 
-// What either has compacted is not compared.
+// Ignores entries that either of the two logs has compacted.
 bool Ledger::Disk::is(const Disk& found) const {
   if (hard_state != found.hard_state || last() != found.last()) {
     return false;
@@ -140,7 +140,8 @@ bool Ledger::is_on_majority(const raft::Configuration& configuration, raft::Inde
   const auto is_on = [&](const auto& disk) {
     return disk.second.base > index || disk.second.term_at(index) == term;
   };
-  // A true answer may still be on its way when the disk is wiped or put back.
+  // Lost disks count too, because a valid acknowledgement may still be in flight when its sender's disk is
+  // wiped or restored.
   const auto has_it = [&](const raft::Member& voter) {
     const auto disk = disks_.find(voter);
     const auto [first, end] = put_back_.equal_range(voter);
@@ -223,8 +224,9 @@ void Ledger::says(const raft::Message& message) {
   }
 }
 
-// Its vote for itself, and the log that a candidate boasts of, must survive: else it could stand again in
-// this term with a shorter log, and count a vote that was given to the longer one.
+// A vote must be stored before it is sent, and that includes the vote for itself that a candidate's request
+// implies. Otherwise the candidate could crash, campaign again in the same term with a shorter log, and count
+// a vote that was granted to the longer log.
 void Ledger::check_vote(const raft::Message& message, const Disk& disk) {
   const auto* answer = std::get_if<raft::VoteResponse>(&message.body);
   if (answer != nullptr && !answer->granted) {

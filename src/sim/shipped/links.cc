@@ -21,7 +21,7 @@ constexpr Duration kBackoffMin{50'000};
 constexpr Duration kBackoffMax{300'000};
 constexpr Duration kKeepaliveMin{2'000'000};
 constexpr Duration kKeepaliveMax{3'500'000};
-constexpr Duration kResentAfterMin{200'000};  // as Linux does
+constexpr Duration kResentAfterMin{200'000};  // Linux's minimum retransmission timeout.
 constexpr Duration kResentAfterMax{800'000};
 constexpr Duration kSoonLate{30'000};
 constexpr Duration kVeryLate{2'000'000};
@@ -76,7 +76,7 @@ void Links::close(base::NodeId id) {
   ends_.erase(id);
   for (auto& [pair, link] : links_) {
     if (pair.first == id) {
-      link.is_up = false;  // what it had sent may still arrive
+      link.is_up = false;  // Messages that were already flushed may still arrive.
       link.unsent.clear();
     } else if (pair.second == id && link.is_up) {
       lose(pair, node::LinkLoss::closed);
@@ -145,7 +145,7 @@ bool Links::connect(const Pair& pair) {
   return true;
 }
 
-// The one who sends learns of it, and dials again.
+// Closes the link. Its sender is notified after a short delay, and then dials again.
 void Links::lose(const Pair& pair, node::LinkLoss why) {
   Link& link = links_.at(pair);
   link.is_up = false;
@@ -214,7 +214,8 @@ void Links::arrive(const Pair& pair, std::uint64_t connection, Messages messages
   to->second.handler->on_messages(link.from, std::move(messages));
 }
 
-// What the cores say alone: the rest of the node counts on connections.
+// Only Raft messages are reordered or duplicated, because the rest of the node relies on the guarantees of a
+// connection.
 void Links::bring_late(const Pair& pair, Messages& messages) {
   const auto is_raft = [](const node::PeerMessage& message) {
     return std::holds_alternative<node::RaftMessage>(message);
@@ -252,7 +253,7 @@ void Links::cut(base::NodeId from, base::NodeId to) {
   });
 }
 
-// A reconnect that is tried at once and meets the same process is not told (node/transport.h).
+// The handlers are not notified if the immediate reconnect reaches the same process (node/transport.h).
 void Links::reset(base::NodeId one, base::NodeId other) {
   for (const Pair& pair : {Pair{one, other}, Pair{other, one}}) {
     const auto link = links_.find(pair);
@@ -299,7 +300,7 @@ void Links::mend_all() {
   quality_.clear();
 }
 
-// Before anything that is still under way.
+// Delivers the messages that a cut held back, ahead of any that are still in flight.
 void Links::release(const Pair& pair) {
   Link& link = links_.at(pair);
   for (Messages& messages : std::exchange(link.held, {})) {

@@ -1,6 +1,6 @@
-// Links: the connections between shipped nodes in virtual time, with what node/transport.h promises and no
-// more: order within a connection, nothing twice, silence where a network is cut. Owned by: the run. One
-// thread.
+// SimulatedNetwork connects the simulated nodes in virtual time. It provides only the guarantees of
+// node/transport.h: a connection delivers messages in order and at most once, and a partition shows only as
+// silence. A link is the connection from one node to another, so two nodes have two links. Not thread-safe.
 #pragma once
 
 #include <cstdint>
@@ -16,69 +16,76 @@
 
 namespace parley::sim {
 
-// Where a node listens for others, for as long as it exists.
+// Returns the fixed address at which the node listens for peers.
 [[nodiscard]] std::string peer_address_of(base::NodeId id);
 
 class Links {
  public:
   Links(Scheduler& scheduler, Rng rng) : scheduler_(scheduler), rng_(rng) {}
 
-  // A process begins. `handler` is called until close().
+  // Registers a process that has started. `handler` receives its callbacks until close().
   void open(node::Hello hello, node::PeerHandler& handler);
-  // It ends: all its connections close.
+  // Unregisters a process that has ended, and closes all its connections.
   void close(base::NodeId id);
   void set_hello(const node::Hello& hello);
   void set_peers(base::NodeId of, const std::vector<node::PeerAddresses>& peers);
-  // It neither dials nor answers; what it has open stays so.
+  // A frozen process neither dials nor accepts connections, but its open connections stay open.
   void freeze(base::NodeId id, bool is_frozen);
 
   [[nodiscard]] bool send(base::NodeId from, base::NodeId to, node::PeerMessage message);
   void flush(base::NodeId from);
 
-  // One direction. What is under way arrives after the mending, or never, if keepalive runs out before.
+  // Cuts the link in one direction. Messages in flight are held back and arrive after heal_all(), unless the
+  // keepalive timeout closes the connection first.
   void cut(base::NodeId from, base::NodeId to);
-  // One direction: everything takes up to `delay_max` longer, and so many of a hundred packets are lost,
-  // which a connection mends by sending them again, with all that follows waiting.
+  // Delays the messages on one link by up to `delay_max`, and loses `loss_percent` of the packets. As in TCP,
+  // a lost packet is retransmitted later, and holds up all messages behind it.
   void spoil(base::NodeId from, base::NodeId to, Duration delay_max, std::uint64_t loss_percent) {
     quality_.insert_or_assign({from, to}, Quality{.delay_max = delay_max, .loss_percent = loss_percent});
   }
-  // One direction: no more than so many messages at once; the others are refused, as when a queue is full.
+  // Limits one link's send queue. send() returns false while `max_unsent` messages are waiting for flush().
   void narrow(base::NodeId from, base::NodeId to, std::size_t most_unsent) {
     quality_[{from, to}].most_unsent = most_unsent;
   }
-  // One direction: so many of a hundred times what the cores say is heard late, and some of that twice.
+  // Delays the Raft messages in `percent` of the deliveries on one link, so that they arrive out of order.
+  // Half of the delayed messages also arrive on time, and so twice.
   void echo(base::NodeId from, base::NodeId to, std::uint64_t percent) {
     quality_[{from, to}].echo_percent = percent;
   }
-  // What is under way between the two is lost, and both connect again at once, if they can.
+  // Resets the connections between two nodes. Messages in flight are lost, and both nodes reconnect at once
+  // if they can.
   void reset(base::NodeId one, base::NodeId other);
-  // When a process ends, so much later some see it than others.
+  // Peers notice a closed connection after a random extra delay of up to `spread`.
   void set_news_spread(Duration spread) { news_spread_ = spread; }
+  // Ends all cuts and all other link faults.
   void mend_all();
 
-  // Whether both directions have been connected and free of faults, with neither node frozen, since `since`.
+  // Returns true if both directions have been connected and free of faults, with neither node frozen, since
+  // `since`.
   [[nodiscard]] bool is_undisturbed_since(base::NodeId one, base::NodeId other, Time since) const;
 
  private:
   using Pair = std::pair<base::NodeId, base::NodeId>;  // from, to
   using Messages = std::vector<node::PeerMessage>;
+  // A running process.
   struct End {
     node::Hello hello;
     node::PeerHandler* handler = nullptr;
     std::uint64_t life = 0;
     bool is_frozen = false;
     Time thawed_at{0};
-    std::map<base::NodeId, bool> peers{};  // that it dials; does it know their ids?
+    // The nodes that it dials. The value is false if it knows only the address, not the id.
+    std::map<base::NodeId, bool> peers{};
   };
   struct Link {
     bool is_up = false;
-    std::uint64_t connection = 0;  // what was sent on an earlier one does not arrive
+    std::uint64_t connection = 0;  // Messages that were sent on an earlier connection are dropped.
     node::Speaker from;
     node::Speaker to;
     Time last_arrival{0};
-    Time repaired_at{0};  // when it last connected, or when its last fault ended
+    Time repaired_at{0};  // When the link last connected, or when its last fault ended.
     Messages unsent;
-    std::deque<Messages> held;  // by a cut
+    std::deque<Messages> held;  // Messages that a cut is holding back.
   };
 
   struct Quality {
@@ -105,10 +112,10 @@ class Links {
 
   Scheduler& scheduler_;
   Rng rng_;
-  std::map<base::NodeId, End> ends_;  // of processes that run
+  std::map<base::NodeId, End> ends_;
   std::map<Pair, Link> links_;
   std::map<Pair, std::uint64_t> cuts_;
-  std::map<Pair, Quality> quality_;  // of those that are worse than usual
+  std::map<Pair, Quality> quality_;  // Only for links that have a fault.
   Duration news_spread_{0};
   std::uint64_t lives_ = 0;
   std::uint64_t cuts_made_ = 0;

@@ -8,7 +8,7 @@ namespace {
 constexpr int kMaintenanceSteps = 4;
 constexpr Duration kInOrderWithin{40'000'000};
 constexpr Duration kReadinessPollEvery{10'000};
-constexpr Duration kLongestStop{2'000'000};  // long enough for demotions
+constexpr Duration kLongestStop{2'000'000};  // Long enough for the stopped voters to be demoted.
 
 bool wait_until_in_order(ShippedCluster& cluster, const Operator& the_operator, const FileChecker& files) {
   Time next_poll{0};

@@ -1,6 +1,6 @@
-// Planned maintenance on a healthy cluster: the operator wipes, stops, adds and removes nodes, and begins
-// each step as soon as all members are in order. Among the nemesis's faults such a moment is rare, so this is
-// where most changes of membership meet files.
+// A scenario of planned maintenance on a healthy cluster. The operator wipes, stops, adds and removes nodes,
+// and begins each step as soon as all members are ready. All members are rarely ready while the nemesis is
+// active, so this scenario provides most of the coverage of membership changes with uploaded files.
 #pragma once
 
 #include "sim/shipped/file_checker.h"

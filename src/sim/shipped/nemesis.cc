@@ -11,7 +11,7 @@ constexpr Duration kSlowestLink{150'000};
 constexpr Duration kLongStallMin{1'000'000};
 constexpr Duration kLongStallMax{5'000'000};
 constexpr Duration kPatienceOfSigterm{500'000};
-constexpr Duration kLook{1'000};  // for a new leader
+constexpr Duration kLook{1'000};
 constexpr Duration kYoung{8'000};
 constexpr Duration kForGood{600'000'000};
 
@@ -132,7 +132,7 @@ ShippedNode& ShippedNemesis::leader_or_any() {
   return at != nullptr ? *at : *any();
 }
 
-// ---- processes ----
+// ---- Process faults ----
 
 bool ShippedNemesis::end(ShippedNode* node, Death how) {
   if (node == nullptr || !node->runs()) {
@@ -152,7 +152,8 @@ void ShippedNemesis::restart_later(ShippedNode& node) {
   });
 }
 
-// Each leaves entries that some have, and that a later leader keeps or overrides (Raft thesis, figure 3.7).
+// Each short-lived leader leaves entries on only some of the nodes, which a later leader must keep or
+// overwrite (Raft thesis, figure 3.7).
 bool ShippedNemesis::kill_young_leaders() {
   const ShippedNode* const old = leader();
   hunt(rng_.between(2, 5), old == nullptr ? 0 : old->status().term, world_.scheduler.now() + longest_);
@@ -185,7 +186,8 @@ bool ShippedNemesis::fail_all_power() {
   return true;
 }
 
-// What the one that lost power had promised, only those know who cannot be asked for a while.
+// Cuts one node's power and makes some other nodes unreachable. Anything that the node promised before the
+// failure may then be known only to nodes that cannot be asked for a while.
 bool ShippedNemesis::fail_power_among_the_absent() {
   ShippedNode* const victim = &leader_or_any();
   if (!end(victim, Death::power_failed)) {
@@ -240,7 +242,7 @@ bool ShippedNemesis::die_at_work() {
   return doom(leader_or_any(), rng_.pick(works));
 }
 
-// Whoever takes one next.
+// Arms the crash on all nodes, because any of them may be the next to receive a snapshot.
 bool ShippedNemesis::die_in_snapshot() {
   const DiskWork work = rng_.coin() ? DiskWork::takes_snapshot : DiskWork::installs_snapshot;
   for (const auto& node : nodes_) {
@@ -257,7 +259,7 @@ bool ShippedNemesis::ask_to_stop() {
   world_.story.tell_of(node.id(), "is asked to stop");
   node.prepare_stop();
   old_copies_.expect_death(world_.scheduler.now() + kPatienceOfSigterm);
-  // A node that was asked stays so until its process ends, whatever heals.
+  // A graceful shutdown cannot be cancelled, so the process must end even if the nemesis has stopped by then.
   world_.scheduler.after(rng_.between(Duration(0), kPatienceOfSigterm), [this, &node] {
     if (node.runs()) {
       node.die(Death::killed);
@@ -297,7 +299,7 @@ bool ShippedNemesis::hang(ShippedNode* node) {
   return true;
 }
 
-// ---- links ----
+// ---- Network faults ----
 
 void ShippedNemesis::cut_unless(const Allowed& allowed, const ShippedNode* first) {
   std::vector<const ShippedNode*> order;
@@ -358,7 +360,7 @@ bool ShippedNemesis::cut_in_two() {
   return true;
 }
 
-// The first one is in both halves.
+// Splits the cluster into two halves that are connected only through node 0.
 bool ShippedNemesis::leave_a_bridge() {
   const std::size_t half = nodes_.size() / 2;
   cut_unless([half](std::size_t from, std::size_t to) {
@@ -367,7 +369,7 @@ bool ShippedNemesis::leave_a_bridge() {
   return true;
 }
 
-// The first two hang on the third and the fourth alone.
+// Node 0 can reach only node 2, and node 1 can reach only node 3. All other nodes are fully connected.
 bool ShippedNemesis::leave_two_leaves() {
   cut_unless([](std::size_t from, std::size_t to) {
     const auto [low, high] = std::minmax(from, to);
@@ -397,7 +399,7 @@ bool ShippedNemesis::spoil(std::uint64_t loss_percent) {
   return true;
 }
 
-// Of what a node says in one turn, the first few messages alone leave.
+// Shrinks a node's send queues, so that at most the first two messages of each loop iteration are sent.
 bool ShippedNemesis::narrow_links() {
   const ShippedNode& node = leader_or_any();
   const std::size_t most = rng_.between(0, 2);
@@ -426,8 +428,8 @@ bool ShippedNemesis::reset_connections() {
   return true;
 }
 
-// More than a connection does: the core is to bear it, and whatever takes the place of a connection may do
-// it.
+// A real connection never duplicates or reorders messages. The Raft core must tolerate both anyway, because
+// another transport might do so.
 bool ShippedNemesis::double_messages() {
   const ShippedNode& node = leader_or_any();
   const std::uint64_t percent = rng_.between(5, 50);
@@ -446,7 +448,7 @@ bool ShippedNemesis::double_messages() {
   return true;
 }
 
-// ---- disks and clocks ----
+// ---- Disk and clock faults ----
 
 bool ShippedNemesis::stall_disk() {
   leader_or_any().stall_disk(span());
@@ -469,7 +471,8 @@ bool ShippedNemesis::fill_state_disk() {
   return true;
 }
 
-// What it should have written is lost if the power fails before it is written again.
+// A power failure follows the failed sync. It loses the data of that sync, unless the node has written the
+// data again by then.
 bool ShippedNemesis::fail_state_sync() {
   ShippedNode& node = leader_or_any();
   world_.story.tell_of(node.id(), "has a state whose next sync fails");
@@ -491,7 +494,7 @@ bool ShippedNemesis::move_wall_clock() {
   return true;
 }
 
-// ---- the end ----
+// ---- Healing ----
 
 void ShippedNemesis::heal(ShippedNode& node) {
   node.stall_disk(Duration(0));
@@ -503,7 +506,8 @@ void ShippedNemesis::heal(ShippedNode& node) {
   }
 }
 
-// Most snapshots are taken now: whoever was to die over one does so, once, and is back soon.
+// Leaves armed crashes in place, because most snapshots are transferred after healing. Each such crash fires
+// once, and the node restarts soon.
 void ShippedNemesis::heal_all() {
   world_.story.tell("== healed");
   world_.links.mend_all();

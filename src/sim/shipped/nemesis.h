@@ -1,6 +1,7 @@
-// ShippedNemesis: draws what breaks, when and for how long, and undoes each deed after its time. Each run has
-// its own selection of deeds. The first k deeds are the same whatever comes after them. Owned by: the run.
-// One thread.
+// Nemesis injects random faults into a simulated cluster: crashes, power failures, network partitions, disk
+// faults, clock drift and membership changes. It undoes most faults after a random time. Each run enables a
+// random subset of the kinds of fault. The first k faults of a seed do not depend on `max_faults`, so a
+// failure can be minimized by lowering that limit. Not thread-safe.
 #pragma once
 
 #include <cstddef>
@@ -30,38 +31,39 @@ class ShippedNemesis {
   ShippedNemesis(ShippedCluster& cluster, Operator& the_operator, Rng rng, const NemesisOptions& options);
 
   void start();
-  // No new deeds, and none is undone any more.
+  // Stops injecting faults. The faults that are active are no longer undone automatically.
   void stop() {
     has_stopped_ = true;
     old_copies_.stop();
   }
-  // All but a majority are as bad as can be, and stay so; those are well, and are given back.
+  // Heals just enough nodes to form a majority, and returns those. All other nodes are killed, frozen or
+  // partitioned, and stay so until heal_all().
   [[nodiscard]] std::vector<ShippedNode*> spare_majority();
   void heal_all();
-  // After healing: nobody dies any more.
+  // Disarms all pending crashes. Call this after heal_all(), so that no node crashes any more.
   void let_live();
 
   [[nodiscard]] const Counts& counts() const { return counts_; }
   [[nodiscard]] std::uint64_t deeds() const { return deeds_; }
 
-  // The kinds that a cluster of so many nodes can meet.
+  // Returns the names of the faults that are possible in a cluster of this size.
   [[nodiscard]] static std::vector<std::string_view> kinds(std::size_t nodes);
 
  private:
-  // False: it cannot be done now.
+  // Injects one fault. Returns false if the fault is not possible right now.
   using Act = bool (ShippedNemesis::*)();
   struct Deed {
     std::string_view name;
-    std::size_t nodes;  // that it takes
+    std::size_t nodes;  // The smallest cluster in which the fault is possible.
     Act act;
     bool changes_members = false;
   };
-  // May `from` speak to `to`? By place in a drawn order.
+  // Returns true if `from` may send to `to`. Both are indexes into a shuffled list of the nodes.
   using Allowed = std::function<bool(std::size_t from, std::size_t to)>;
   static const std::vector<Deed>& all_deeds();
 
   void act();
-  // Unless the run heals before.
+  // Runs `undo` after a random fault duration, unless stop() has been called by then.
   void later(Scheduler::Action undo);
   [[nodiscard]] Duration span() { return rng_.between(Duration(5'000), longest_); }
 
@@ -106,13 +108,15 @@ class ShippedNemesis {
 
   bool end(ShippedNode* node, Death how);
   bool doom(ShippedNode& node, DiskWork work);
-  // Whoever leads a later term than `term`, some times.
+  // Kills each of the next `times` leaders with a term after `term`, shortly after its election. Gives up at
+  // `until`.
   void hunt(std::uint64_t times, std::uint64_t term, Time until);
   void restart_later(ShippedNode& node);
   bool hang(ShippedNode* node);
   bool spoil(std::uint64_t loss_percent);
   bool change_speed(std::uint64_t percent);
-  // Whoever is first in the order is given, if any.
+  // Shuffles the nodes and cuts every link that `allowed` rejects. If `first` is given, that node gets index
+  // 0.
   void cut_unless(const Allowed& allowed, const ShippedNode* first = nullptr);
   void heal(ShippedNode& node);
   [[nodiscard]] ShippedNode* any() { return nodes_[rng_.below(nodes_.size())].get(); }
@@ -125,12 +129,12 @@ class ShippedNemesis {
   Rng rng_;
   OldCopies old_copies_;
   const std::uint64_t most_deeds_;
-  const Duration pause_max_;  // between two deeds
-  const Duration longest_;    // that one lasts
+  const Duration pause_max_;  // The longest pause between two faults.
+  const Duration longest_;    // The longest duration of a fault.
   std::vector<Deed> deeds_of_run_;
   Counts counts_;
   std::uint64_t deeds_ = 0;
-  std::uint64_t cuts_ = 0;
+  std::uint64_t cuts_ = 0;  // Only the newest network fault heals the network when it ends.
   bool has_stopped_ = false;
 };
 

@@ -15,11 +15,11 @@
 namespace parley::sim {
 namespace {
 
-constexpr std::uint64_t kSegmentBytes = 16'384;  // small: many in a short life
+constexpr std::uint64_t kSegmentBytes = 16'384;  // Small, so that even a short run has many segments.
 constexpr std::uint64_t kCheckpointBytes = 64UL * 1024;
 constexpr Duration kEndsWithin{100'000};
 constexpr Duration kLongestDeath{500'000};
-constexpr std::uint64_t kStartOperations = 60;  // of the disk, most of a start
+constexpr std::uint64_t kStartOperations = 60;  // Covers most of the disk operations of a start.
 
 std::string_view name_of(DiskWork work) {
   switch (work) {
@@ -37,7 +37,7 @@ std::string_view name_of(DiskWork work) {
   return "";
 }
 
-// Most of the disk operations that it takes.
+// Returns a number of disk operations that covers most of `work`. A random crash point is drawn below it.
 std::uint64_t operations_of(DiskWork work) {
   switch (work) {
     case DiskWork::writes_log:
@@ -116,9 +116,9 @@ void ShippedNode::was_removed() {
 void ShippedNode::begins_anew() {
   world_.story.tell_of(id_, "begins anew: its log had lost some");
   if (!node::note_new_beginning(*disk_, folder_)) {
-    return;  // it dies over it, and finds out again
+    return;  // The node is crashing. It detects the rollback again after its restart.
   }
-  world_.ledger.wiped(id_);  // whenever its process ends, and whoever ends it
+  world_.ledger.wiped(id_);  // The old log is now lost, whenever and however the process ends.
   world_.scheduler.after(kEndsWithin, [this, life = life_.get()] {
     if (life_.get() == life) {
       die(Death::killed);
@@ -201,12 +201,13 @@ void ShippedNode::die(Death how) {
     world_.story.tell_of(id_, "died in the middle of a disk operation");
     world_.history.meets(name_of(doom_->work));
   } else if (life_->is_writing() && rng_.chance(80)) {
-    disk_->clear_faults();  // of another death
+    disk_->clear_faults();  // Removes the fault of an armed crash that has not fired.
     disk_->inject(power_fails ? DiskFault::power_fails : DiskFault::fails, rng_.below(4));
     world_.ledger.cut_short(life_->member(), life_->being_written());
     life_->write_in_vain();
   }
-  // Before it ends here, which closes files in good order: a dead process does not.
+  // Invalidate the file handles before destroying the process. Its destructors close files cleanly, which a
+  // crashed process could not do.
   doom_.reset();
   disk_->clear_faults();
   disk_->kill();

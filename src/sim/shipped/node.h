@@ -1,6 +1,6 @@
-// ShippedNode: the node that ships, in virtual time: its core loop, its applier, the chat and the log, joined
-// as node/replica.cc joins them, without threads. What is on its disks outlives its processes, as far as it
-// was synced. Owned by: the run. One thread.
+// SimulatedNode is one machine in the simulator. It runs Parley's production code (core loop, applier, state
+// machine, log) in virtual time, wired together as in node/replica.cc but without threads. The node owns the
+// disk, whose synced data survives crashes, and at most one running process (ProcessRun). Not thread-safe.
 #pragma once
 
 #include <chrono>
@@ -24,7 +24,7 @@ namespace parley::sim {
 
 enum class Death : std::uint8_t { killed, power_failed };
 
-// What a node does when it dies in the middle of a disk operation.
+// The kinds of disk work during which a crash can be injected.
 enum class DiskWork : std::uint8_t {
   writes_log,
   compacts_log,
@@ -41,33 +41,38 @@ class ShippedNode {
   ShippedNode& operator=(const ShippedNode&) = delete;
 
   void start();
-  // The process ends before it runs: a disk operation of its start fails, or the power does.
+  // Simulates a start that is cut short by a crash at a random disk operation. The node stays down.
   void start_in_vain(Death how);
-  // Nobody who waits for it is told.
+  // Ends the process at once. Its pending requests never get a response.
   void die(Death how);
-  // One of the disk operations of the next such work is its last, until it starts again: this one, or a drawn
-  // one.
+  // Arms a crash for the next time that the node does `work`. The node crashes at the disk operation with the
+  // zero-based number `operation`, or at a random one, and restarts shortly afterwards.
   void die_while(DiskWork work, Death how, std::optional<std::uint64_t> operation = std::nullopt);
-  // Or not, if it has not come to that.
+  // Disarms crash_during(). If the disk fault has already fired, completes the crash and schedules the
+  // restart.
   void spare();
-  // While it is dead: new disks.
+  // Replaces the disk with an empty one. The node must be down.
   void wipe();
-  // What is in its folder, as somebody who copies it finds it; and, while it is dead, that again.
+  // A copy of the data folder, as a map from path to content.
   using Disk = std::map<std::string, std::string>;
   [[nodiscard]] Disk copy_disk() const;
+  // Replaces the disk with `disk`, a copy that was taken from the member `owner`. The node must be down.
   void put_back(const raft::Member& whose, const Disk& disk);
+  // Pauses the process, like SIGSTOP, until `duration` has passed or thaw() is called.
   void freeze(Duration span);
   void thaw();
+  // Keeps log writes from completing until `duration` has passed.
   void stall_disk(Duration span);
   void fail_state_sync() { sqlite_disk_->fail_next_sync(); }
   void fill_state_disk(bool is_full) { sqlite_disk_->set_full(is_full); }
   void move_wall_clock(std::chrono::milliseconds by) { wall_offset_ += by; }
-  // Of its monotonic clock.
+  // Sets the speed of the node's monotonic clock. 100 is normal.
   void set_speed(std::int64_t percent) { world_.clock.set_speed(world_.scheduler.now(), percent); }
-  // As SIGTERM does: it hands over what it leads.
+  // Begins a graceful shutdown, as SIGTERM does. A leader hands over its leadership.
   void prepare_stop();
 
-  // As node::ChatNode has them. Without an answer if the process dies first, or does not run.
+  // These methods correspond to those of node::ChatNode. `done` is never called if the node is down or
+  // crashes first.
   void write(const chat::Command& command, Duration limit, node::WriteCallback done);
   void read(Duration limit, node::ReadCallback done);
   void change_cluster(const node::ClusterOrder& order, Duration limit, node::OrderCallback done);
@@ -78,24 +83,28 @@ class ShippedNode {
   void observe_status(StatusObserver observer) { status_observer_ = std::move(observer); }
 
   [[nodiscard]] base::NodeId id() const { return id_; }
-  [[nodiscard]] std::uint64_t lives() const { return lives_; }  // on these disks
+  [[nodiscard]] std::uint64_t lives() const { return lives_; }  // How often the node has started.
   [[nodiscard]] bool runs() const { return life_ != nullptr; }
-  // As it was told last; of a node that runs.
+  // Returns the status that the process last published. The node must be running.
   [[nodiscard]] const node::NodeStatus& status() const;
-  // With the fields that node::Replica adds to the core's status: the age of the state, and blobs.
+  // Returns status() plus the fields that node::Replica adds to it: the age of the state, and the blob
+  // status.
   [[nodiscard]] node::NodeStatus full_status() const;
-  // Whether /readyz would answer 200 now.
+  // Returns true if /readyz would respond with 200 now.
   [[nodiscard]] bool is_ready() const;
-  // Whether the disk has a good copy of `blob`.
+  // Returns true if the disk has an intact copy of `blob`.
   [[nodiscard]] bool holds(const blobs::Blob& blob) const;
-  // Its disk answers no more: what it does until it is gone leaves nothing behind.
+  // Returns true if an armed crash has fired but the process has not been torn down yet. The disk already
+  // rejects all operations, so nothing that the process still does is stored.
   [[nodiscard]] bool is_doomed() const { return doom_ && doom_->has_begun && disk_->is_dead(); }
-  // The same as status(): who it is in this life, where its log ends, and what it knows of another's.
+  // The next four methods require a running node.
   [[nodiscard]] const raft::Member& member() const;
   [[nodiscard]] raft::Index log_end() const;
-  [[nodiscard]] raft::Index compacted() const;  // up to here
+  [[nodiscard]] raft::Index compacted() const;
+  // Returns how far this node knows `other` to have stored its log (docs/protocol.md, rule 14).
   [[nodiscard]] raft::Index knows_of(const raft::Member& other) const;
-  // For looking at what is on its disk: the live state, of a dead node as it was last.
+  // Returns the options for opening the node's current state file, so that checkers can inspect it. Also
+  // works while the node is down.
   [[nodiscard]] chat::StateOptions state_options() const {
     return {.path = folder_ + "/" + state_file_, .vfs = sqlite_disk_->vfs()};
   }
@@ -109,12 +118,14 @@ class ShippedNode {
     bool has_begun = false;
   };
 
-  // It begins such work.
+  // Called when the process begins `work`. If a crash is armed for that work, injects the disk fault.
   void meet(DiskWork work);
   void start_again();
-  // Its process ends, and no other begins on this disk.
+  // Called when the node learns that it was removed from the cluster. The process exits and never restarts on
+  // this disk.
   void was_removed();
-  // Its process ends, and another begins on this disk.
+  // Called when the node must discard its rolled-back log. The process exits, and the next one empties the
+  // data folder and starts as a new incarnation.
   void begins_anew();
 
   [[nodiscard]] std::expected<node::OpenedFolder, std::string> open();
@@ -129,7 +140,7 @@ class ShippedNode {
   std::chrono::milliseconds wall_offset_{0};
   Time disk_stalled_until_{0};
   bool is_removed_ = false;
-  std::uint64_t lives_ = 0;  // on this node's disks
+  std::uint64_t lives_ = 0;
   std::optional<Doom> doom_;
   StatusObserver status_observer_;
   std::unique_ptr<Life> life_;

@@ -136,7 +136,7 @@ void ShippedNode::Life::thaw() {
   }
 }
 
-// ---- the core thread ----
+// ---- The simulated core loop ----
 
 void ShippedNode::Life::post(node::CoreEvent event) {
   inbox_.push_back(std::move(event));
@@ -167,7 +167,7 @@ void ShippedNode::Life::publish(node::NodeStatus status, std::int64_t, node::Ste
   }
   blobs_.on_status(status, freshness_.age_ms(freshness_.asked_at()));
   status_ = std::move(status);
-  if (home_.runs() && home_.status_observer_) {  // the first status is published during construction
+  if (home_.runs() && home_.status_observer_) {  // The first status is published during construction.
     home_.status_observer_(home_);
   }
 }
@@ -206,7 +206,8 @@ std::expected<void, std::string> ShippedNode::Life::on_hello(const node::Hello& 
 void ShippedNode::Life::founded(const raft::Founding& founding) {
   cluster_id_ = founding.cluster_id;
   if (folder_.only_joins) {
-    // It may die over it: then the note stays, and means nothing to a log that has entries.
+    // A crash may leave the join-only marker on disk. That is harmless, because the marker is ignored once
+    // the log has entries.
     [[maybe_unused]] const auto noted = node::note_joined(*home_.disk_, home_.folder_);
   }
   if (!folder_.founding) {
@@ -233,7 +234,7 @@ void ShippedNode::Life::ask_nodes() {
        });
 }
 
-// Of what cores say, the story has the elections.
+// Every Raft message is checked, but only election messages are traced.
 bool ShippedNode::Life::send(base::NodeId to, node::PeerMessage message) {
   if (const auto* said = std::get_if<node::RaftMessage>(&message)) {
     world_.ledger.says(said->message);
@@ -244,7 +245,7 @@ bool ShippedNode::Life::send(base::NodeId to, node::PeerMessage message) {
   return world_.links.send(self_.id, to, std::move(message));
 }
 
-// ---- the disk thread ----
+// ---- The simulated disk thread ----
 
 bool ShippedNode::Life::store(raft::StorageBatch& batch) {
   if (world_.plant == ShippedPlant::persisted_early) {
@@ -339,11 +340,11 @@ std::expected<std::vector<raft::Entry>, std::string> ShippedNode::Life::read_log
   return std::move(*entries);
 }
 
-// ---- the apply thread ----
+// ---- The simulated apply thread ----
 
 bool ShippedNode::Life::apply(node::ApplyBatch& batch) {
   if (home_.rng_.chance(2)) {
-    return false;  // its queue is full
+    return false;  // Simulates a full queue.
   }
   if (world_.plant == ShippedPlant::skip_entry && home_.rng_.chance(1) && !batch.items.empty()) {
     batch.items.pop_back();
@@ -398,8 +399,8 @@ void ShippedNode::Life::compare_state() {
   }
   if (const auto seen = state_look_.look()) {
     world_.history.commits(self_.id, seen->applied, seen->hash);
-    // The log is compacted by what the node says. There may be more, where a sync has failed behind the
-    // commit.
+    // Compaction relies on the position that the node reports as committed, so the file must have at least
+    // that. It may have more, if a sync failed after a commit.
     if (seen->applied.value() < committed) {
       world_.history.report(
           fmt::format("node {} says that its state is committed up to {}, and it is up to {}",
@@ -408,11 +409,11 @@ void ShippedNode::Life::compare_state() {
   }
 }
 
-// ---- the snapshot thread ----
+// ---- The simulated snapshot thread ----
 
 bool ShippedNode::Life::work_on_snapshot(node::SnapshotJob& job) {
   if (home_.rng_.chance(2)) {
-    return false;  // its queue is full
+    return false;  // Simulates a full queue.
   }
   snapshot_jobs_.push_back(std::move(job));
   later(home_.rng_.between(Duration(50), Duration(2'000)), [this] {
@@ -441,7 +442,7 @@ bool ShippedNode::Life::copy_state(std::uint64_t id, const std::string& file) {
   return true;
 }
 
-// ---- a reader thread ----
+// ---- The simulated reader thread ----
 
 void ShippedNode::Life::answer(node::PendingRead read) {
   const auto asked_at = freshness_.asked_at();
@@ -469,7 +470,7 @@ void ShippedNode::Life::answer(node::PendingRead read) {
   reader_->end();
 }
 
-// ---- clients ----
+// ---- Client requests ----
 
 void ShippedNode::Life::write(const chat::Command& command, Duration limit, node::WriteCallback done) {
   auto write = std::make_unique<node::PendingWrite>();

@@ -1,5 +1,6 @@
-// ShippedNode::Life: one process of a simulated node: what RunningReplica (node/replica.cc) is, with events
-// of the scheduler instead of threads. Private to ShippedNode, which owns it. One thread.
+// SimulatedNode::ProcessRun is one run of a simulated node's process, from start to exit. It is the
+// counterpart of RunningReplica in node/replica.cc, with scheduler events and random delays in place of
+// threads. Private to SimulatedNode. Not thread-safe.
 #pragma once
 
 #include <fmt/format.h>
@@ -44,9 +45,10 @@ class ShippedNode::Life final : public node::CorePorts,
   void prepare_stop() { post(node::PrepareStop{}); }
   [[nodiscard]] const raft::Member& member() const { return self_; }
   [[nodiscard]] const node::CoreLoop& loop() const { return loop_; }
-  // The disk is in the middle of this, if of anything.
+  // Returns true while a log write is in progress.
   [[nodiscard]] bool is_writing() const { return !writing_.empty(); }
   [[nodiscard]] std::vector<raft::StorageBatch> being_written() const;
+  // Runs the log write in progress right now, so that an injected disk fault can interrupt it.
   void write_in_vain() { [[maybe_unused]] const auto cut_short = log_jobs_.run(std::exchange(writing_, {})); }
   [[nodiscard]] const node::NodeStatus& status() const override { return status_; }
   [[nodiscard]] node::NodeStatus full_status() const;
@@ -61,21 +63,23 @@ class ShippedNode::Life final : public node::CorePorts,
  private:
   using Action = std::move_only_function<void()>;
 
-  // In this process alone, and not while it is frozen.
+  // Runs `action` after `delay`, unless this process has ended by then. A frozen process runs it when it
+  // thaws.
   void later(Duration delay, Action action) override;
   void post(node::CoreEvent event);
   void take_turn();
   void write_log();
   void finish_writing();
   void meet_end_in(const std::vector<node::LogJob>& jobs);
-  // Of the log's disk. False: the node is doomed, and this is how it shows.
+  // Returns true if a log operation succeeded. A failure is allowed only if an injected crash has fired.
   template <class Result>
   [[nodiscard]] bool works(const Result& result) const {
     base::ensure(result.has_value() || home_.is_doomed(), "the disk works as long as no fault is injected");
     return result.has_value();
   }
   void work();
-  // Equal positions, equal states.
+  // Passes the hash of a newly committed state to the history checker, which requires equal hashes at equal
+  // positions.
   void compare_state();
   void answer(node::PendingRead read);
   [[nodiscard]] node::Hello hello(const base::ClusterId& cluster_id) const;
@@ -124,7 +128,8 @@ class ShippedNode::Life final : public node::CorePorts,
   }
   [[nodiscard]] bool fetch(raft::FetchRequest& request) override;
   [[nodiscard]] bool apply(node::ApplyBatch& batch) override;
-  // As if: nodes that apply at once, and others that do it later, side by side.
+  // Nodes with even ids pretend to have watchers, so that a run mixes nodes that apply entries at once with
+  // nodes that defer applying.
   [[nodiscard]] bool is_watched() const override { return self_.id.value() % 2 == 0; }
   [[nodiscard]] bool serve_call(const raft::Member&, node::ForwardCall&) override { return false; }
   void founded(const raft::Founding& founding) override;
@@ -175,11 +180,12 @@ class ShippedNode::Life final : public node::CorePorts,
   node::OpenedFolder folder_;
   const raft::Member self_;
   const std::uint64_t process_;
+  // Scheduled actions hold a weak pointer to this, and do nothing once the process is destroyed.
   const std::shared_ptr<const bool> alive_ = std::make_shared<const bool>(true);
   std::uint64_t freezes_ = 0;
   bool is_frozen_ = false;
   bool is_ending_ = false;
-  std::deque<Action> backlog_;  // of a frozen process
+  std::deque<Action> backlog_;  // Actions that became due while the process was frozen.
   base::ClusterId cluster_id_;
   node::NodeStatus status_;
   std::deque<node::CoreEvent> inbox_;

@@ -5,10 +5,11 @@
 namespace parley::sim {
 namespace {
 
-constexpr Duration kYoungest{400'000};  // of a copy that is put back
+constexpr Duration kYoungest{400'000};
 constexpr Duration kOldest{2'000'000};
 constexpr Duration kHeldUp{400'000};
-constexpr Duration kRemembered{2'500'000};  // by the logs of those who know, for sure
+// After this long, the nodes have certainly saved their peers' durable positions in their logs.
+constexpr Duration kRemembered{2'500'000};
 constexpr Duration kAway{800'000};
 
 }  // namespace
@@ -37,7 +38,8 @@ bool OldCopies::is_as_before(const Copy& copy) const {
   return copy.node->runs() && copy.node->member() == copy.member;
 }
 
-// As many as are a majority with the one that is put back: they hear who has what, and store nothing.
+// Stalls the disks of enough followers to form a majority with the copied node. These followers still learn
+// how far that node has stored its log, but they do not store the new entries themselves.
 void OldCopies::hold_up_others(const std::shared_ptr<const Copy>& copy) {
   const ShippedNode* const leader = cluster_.leader();
   const std::vector<ShippedNode*> voters = operator_.voters();
@@ -56,6 +58,9 @@ void OldCopies::hold_up_others(const std::shared_ptr<const Copy>& copy) {
   after(kHeldUp - Duration(1'000), copy, [this](const auto& what) { put_back(what); });
 }
 
+// Cuts the power of all nodes except the stalled followers and restores the copy, so that only rollback
+// detection keeps the outdated majority from electing a leader. If the preconditions no longer hold, tries a
+// restore without the outage.
 void OldCopies::put_back(const std::shared_ptr<const Copy>& copy) {
   ShippedNode* const leader = cluster_.leader();
   const bool is_known = laggards_.size() == operator_.voters().size() / 2 &&
@@ -82,6 +87,7 @@ void OldCopies::put_back(const std::shared_ptr<const Copy>& copy) {
   replace(*copy);
 }
 
+// Restores the copy only if all other nodes are running and know that its log is too short.
 void OldCopies::put_back_alone(const Copy& copy) {
   const auto everybody = cluster_.everybody();
   const bool is_known = std::ranges::all_of(everybody, [&copy](const ShippedNode* node) {

@@ -1,6 +1,7 @@
-// OldCopies: a node's folder is put back from an older copy of itself, as people do after a disk has failed;
-// at the very moment when those are away who have what is missing in it (docs/protocol.md, rule 14). Owned
-// by: the nemesis. One thread.
+// OldCopyRestorer injects the fault that tests rollback detection (docs/protocol.md, rule 14). It copies a
+// node's data folder and later restores the outdated copy, as an operator might after a disk failure. If
+// possible, it picks the worst moment: while all nodes that have the newer entries are down. Part of the
+// Nemesis. Not thread-safe.
 #pragma once
 
 #include <memory>
@@ -17,11 +18,13 @@ class OldCopies {
   OldCopies(ShippedCluster& cluster, Operator& the_operator, Rng rng)
       : cluster_(cluster), operator_(the_operator), rng_(rng) {}
 
-  // Copies this node's folder now, and puts it back later. False: one is under way, or it is no time for it.
+  // Copies the node's folder now and schedules the restore, which replaces any earlier plan. Returns false if
+  // the node is down, has an empty log, or a quiet period is in progress.
   bool begin(ShippedNode& node);
-  // Nobody else may die meanwhile: what a node knows of others outlives its process only after a while.
+  // Returns true while the nemesis must not inject other faults. A node saves the durable positions of its
+  // peers only after a delay, so a crash in this period could erase the evidence of the rollback.
   [[nodiscard]] bool wants_peace() const { return cluster_.scheduler.now() < peace_until_; }
-  // Until then somebody may die without being asked again.
+  // Reports that another fault may crash a node at any time before `until`. No restore begins before then.
   void expect_death(Time until) { death_until_ = std::max(death_until_, until); }
   void stop() { ++round_; }
 

@@ -9,10 +9,10 @@
 namespace parley::sim {
 namespace {
 
-constexpr Duration kOrderLimit{400'000};           // of an order
-constexpr Duration kAtMostOpen = 3 * kOrderLimit;  // by a slow clock
+constexpr Duration kOrderLimit{400'000};
+constexpr Duration kAtMostOpen = 3 * kOrderLimit;  // Allows for a node with a slow clock.
 constexpr Duration kNoticedAfter{1'000'000};
-constexpr std::size_t kMostNodes = 9;  // as many as may be members
+constexpr std::size_t kMostNodes = 9;  // The largest possible cluster.
 constexpr std::size_t kMostAdded = 4;
 constexpr std::size_t kFewestMembers = 3;
 
@@ -74,7 +74,7 @@ bool Operator::may_lose(const ShippedNode& node) const {
   const auto is_well = [&](const raft::Member& member) {
     return member.id != node.id() && cluster_.ledger.has_all_committed(member);
   };
-  // One that only learns may be about to vote.
+  // If the node is only a learner, it may be promoted at any moment, so it counts as one more voter.
   const auto goes_on = [&](const std::vector<raft::Member>& voters) {
     const bool votes = has_id(voters, node.id());
     return 2 * static_cast<std::size_t>(std::ranges::count_if(voters, is_well)) >
@@ -163,7 +163,7 @@ std::vector<ShippedNode*> Operator::members() const {
   return all;
 }
 
-// Whoever learns may be about to vote, and fails in that moment.
+// Every learner outside the set counts as a failed voter, because it may be promoted just as it fails.
 std::vector<ShippedNode*> Operator::draw_majority() {
   std::vector<ShippedNode*> order = cluster_.everybody();
   rng_.shuffle(order);

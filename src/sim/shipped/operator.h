@@ -1,5 +1,6 @@
-// Operator: orders which nodes are members and which one leads, and knows how much a cluster can lose without
-// losing what it has promised. Owned by: the run. One thread.
+// SimulatedOperator performs admin operations on a simulated cluster: it adds, removes and replaces nodes,
+// and transfers leadership. It also determines which disks can be wiped without destroying more data than
+// Raft tolerates. Not thread-safe.
 #pragma once
 
 #include <set>
@@ -17,34 +18,38 @@ class Operator {
   Operator(ShippedCluster& cluster, Rng rng, FileChecker* files = nullptr)
       : cluster_(cluster), rng_(rng), files_(files) {}
 
-  // Each is false if it cannot be asked for now.
+  // Each of these returns false if the operation cannot be requested right now.
   bool add_node();
   bool remove_node();
   bool transfer_leadership();
-  // All nodes compare what they have, which has to be the same.
+  // Asks the cluster to compare the states of all nodes, and reports a violation if they differ.
   void verify_states();
-  // Its disk is a new one, and whoever leads is to hear of it.
+  // Crashes the node and wipes its disk, or returns false if may_wipe() forbids that. In half of the cases,
+  // it later asks the leader to replace the member. The caller must restart the node.
   bool replace_disk(ShippedNode& node);
 
-  // Its disk: a majority of the others has all that is committed, and no other disk is missed yet.
+  // Returns true if the node's disk can be wiped safely: the other nodes form a majority that has all
+  // committed entries, no other voter's disk is lost, no admin operation is pending, and files_allow_wipe().
   [[nodiscard]] bool may_lose(const ShippedNode& node) const;
-  // Whether the manual allows giving up a disk now, as far as files are concerned.
+  // Returns true if the operator's manual allows giving up a disk now, as far as uploaded files are
+  // concerned.
   [[nodiscard]] bool may_lose_files() const {
     return files_ == nullptr || files_->are_all_members_in_order();
   }
-  // No more than it takes to go on.
+  // Returns a random set of nodes that is just large enough to make progress.
   [[nodiscard]] std::vector<ShippedNode*> draw_majority();
-  // Who was not told to leave.
+  // Returns all nodes except those whose removal was requested.
   [[nodiscard]] std::vector<ShippedNode*> members() const;
-  // Each of them votes, and no change is under way. Whoever was told to leave may still be there.
+  // Returns true if all members() are voters, no voter's disk is lost and no membership change is in
+  // progress. Nodes whose removal was requested may still be voters.
   [[nodiscard]] bool has_what_it_wants() const;
   [[nodiscard]] std::vector<ShippedNode*> voters() const;
 
  private:
   void order(const node::ClusterOrder& order);
-  // Gives the order unless the leader finds that files could be lost, as service/orders.cc does.
+  // Submits the operation unless the leader finds that files could be lost, as service/orders.cc does.
   void order_departure(const node::ClusterOrder& order, base::NodeId leaving, node::Departure departure);
-  // A voter's log is gone, and it still counts; other than this one's.
+  // Returns true if a member other than `other_than` still counts as a voter although its log is lost.
   [[nodiscard]] bool misses_disk(base::NodeId other_than) const;
 
   ShippedCluster& cluster_;

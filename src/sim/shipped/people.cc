@@ -11,7 +11,7 @@ namespace parley::sim {
 namespace {
 
 constexpr Duration kThinkMax{60'000};
-constexpr Duration kLimit{1'500'000};  // of an attempt, at the node
+constexpr Duration kLimit{1'500'000};  // The deadline that the node gets for one attempt.
 constexpr Duration kPatience{2'000'000};
 constexpr Duration kPauseMin{2'000};
 constexpr Duration kPauseMax{60'000};
@@ -95,7 +95,8 @@ void People::begin(Person& person) {
   attempt(person);
 }
 
-// Many are refused. Events and state hashes show whether all nodes decide alike.
+// The state machine refuses many of these commands. That is fine: comparing events and state hashes shows
+// whether all nodes decide alike.
 chat::Command People::draw_chore(Person& person) {
   const chat::RequestKey request = new_request();
   const chat::Authority self{person.account, person.session};
@@ -137,8 +138,8 @@ chat::Command People::draw_chore(Person& person) {
   }
 }
 
-// These files have no bytes on any disk, so to the nodes their chunk is lost everywhere. Uploader stores real
-// ones.
+// The chunk of these files is never written to any disk, so the nodes see it as lost everywhere. Uploader
+// stores real chunks.
 chat::Command People::draw_file_chore(Person& person, const chat::RequestKey& request) {
   const chat::Authority self{person.account, person.session};
   if (person.file.is_none()) {
@@ -271,7 +272,8 @@ void People::read(Person& person, ShippedNode& node) {
   });
 }
 
-// The room's newest messages are found by their words as they are now.
+// Checks that searching for the current text of each of the room's newest messages finds that message, unless
+// it is retracted.
 void People::search(const Person& person, chat::SearchIndex& index, chat::Reader& reader) {
   auto progress = index.follow(reader);
   while (progress == chat::SearchIndex::Progress::behind) {
@@ -292,7 +294,7 @@ void People::search(const Person& person, chat::SearchIndex& index, chat::Reader
   }
 }
 
-// The newest message that was acknowledged to the reader is there, or a newer one.
+// Checks that the read includes this client's last acknowledged message, or a newer one.
 void People::on_read(Person& person, chat::Reader& reader) {
   world_.history.has_read(person.begun, reader.applied());
   if (!person.newest_sent.is_none()) {

@@ -1,6 +1,7 @@
-// People: each does one thing at a time, sends a message, reads, or does a chore in a room, through any node,
-// and asks again with the same bytes until the outcome is known, as every client of ours does. Owned by: the
-// run. One thread.
+// SimulatedClients generates the simulator's workload. Each client does one operation at a time, through a
+// random node: it sends a message, reads, or sends an "extra command", which is a random change to a room,
+// profile or file. Like Parley's real clients, it retries a write with the same bytes until it knows the
+// outcome. Results go to the HistoryChecker. Not thread-safe.
 #pragma once
 
 #include <cstdint>
@@ -24,38 +25,39 @@ class People {
   People(ShippedWorld& world, const Nodes& nodes, std::size_t count, Rng rng);
 
   void start();
-  // From now on nobody else is asked. Not empty.
+  // Sends all further requests to these nodes. `nodes` must not be empty.
   void ask_only(std::vector<ShippedNode*> nodes) { asked_ = std::move(nodes); }
   void ask_also(ShippedNode& node) { asked_.push_back(&node); }
-  // The first of them raises the format of the state.
+  // Adds extra commands to the workload. The first of them raises the state format.
   void give_chores() { have_chores_ = true; }
-  // They finish what they do, and begin nothing new.
+  // Lets the clients finish their current operations without starting new ones.
   void stop() { is_stopping_ = true; }
   [[nodiscard]] bool are_done() const;
 
   [[nodiscard]] std::uint64_t writes() const { return writes_; }
   [[nodiscard]] std::uint64_t reads() const { return reads_; }
-  // Each has done something since this was called last.
+  // Returns true if every client has completed an operation since this method last returned true.
   [[nodiscard]] bool have_all_gone_on();
 
  private:
   struct Person {
     std::size_t number = 0;
     chat::SessionHash session;
-    chat::AccountId account;    // none: to be made
-    std::uint64_t attempt = 0;  // an answer to an earlier one comes too late
+    chat::AccountId account;    // None until the account has been created.
+    std::uint64_t attempt = 0;  // Responses to earlier attempts are ignored.
     std::uint64_t messages = 0;
     bool is_busy = false;
     bool has_gone_on = false;
     chat::Command command;
     std::size_t recipient = 0;
-    base::Position newest_sent;  // to the last recipient
-    std::string body;            // of the message that it sends; empty: it reads, or makes its account
-    base::Position begun;
+    base::Position newest_sent;  // The position of its last acknowledged message, sent to `recipient`.
+    std::string body;            // The text of the message being sent. Empty for any other operation.
+    base::Position begun;        // HistoryChecker::highest_observed() when the operation began.
     bool has_chore = false;
-    chat::FileId file;                                                    // its last
-    int chunk_notes = 0;                                                  // of that
-    std::optional<std::pair<chat::Verdict, base::Position>> lost_answer;  // to the chore
+    chat::FileId file;    // The file that it created last.
+    int chunk_notes = 0;  // How many NoteChunk commands it has sent for `file`.
+    // An earlier result of the current extra command, which each retry must repeat.
+    std::optional<std::pair<chat::Verdict, base::Position>> lost_answer;
   };
 
   void think(Person& person);
@@ -78,9 +80,10 @@ class People {
   std::vector<ShippedNode*> asked_;
   Rng rng_;
   std::vector<Person> people_;
-  std::map<const ShippedNode*, chat::SearchIndex> indexes_;  // each outlives its node's crashes and states
+  // One search index per node. It outlives the node's crashes and snapshot installs.
+  std::map<const ShippedNode*, chat::SearchIndex> indexes_;
   chat::RoomId room_;
-  chat::MessageId said_in_room_;  // last
+  chat::MessageId said_in_room_;
   std::uint64_t requests_ = 0;
   std::uint64_t writes_ = 0;
   std::uint64_t reads_ = 0;

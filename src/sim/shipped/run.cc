@@ -24,11 +24,11 @@
 namespace parley::sim {
 namespace {
 
-// An election takes a few hundred milliseconds; a state that could not be written is tried again after 1, 2,
-// 4 … s.
+// An election takes only a few hundred milliseconds, but a node whose state could not be written retries with
+// a backoff of 1, 2, 4 … seconds.
 constexpr Duration kGoesOnWithin{40'000'000};
 constexpr Duration kVerifiedEvery{3'000'000};
-// A run lasts some seconds.
+// These limits are much shorter than the defaults, because a run lasts only seconds.
 constexpr raft::StewardshipLimits kQuickSteward{
     .lives_ticks = 25, .settled_ticks = 10, .gone_ticks = 60, .patience_ticks = 75, .forgiven_ticks = 500};
 constexpr raft::StewardshipLimits kPatientSteward{.lives_ticks = 25, .settled_ticks = 10};
@@ -39,13 +39,14 @@ SQLite::Database open_state(const ShippedNode& node) {
   return {state.path, SQLite::OPEN_READONLY, 0, state.vfs};
 }
 
-// By table: all rows.
+// Returns a checksum over all rows of each table, keyed by table name.
 std::map<std::string, std::uint32_t> hashes_of(SQLite::Database& db) {
   SQLite::Statement tables(db, "SELECT name FROM sqlite_schema WHERE type = 'table' ORDER BY name");
   std::map<std::string, std::uint32_t> hashes;
   while (tables.executeStep()) {
     const std::string table = tables.getColumn(0);
-    SQLite::Statement rows(db, "SELECT * FROM \"" + table + "\" NOT INDEXED");  // in the order of its key
+    // NOT INDEXED yields the rows in primary key order.
+    SQLite::Statement rows(db, "SELECT * FROM \"" + table + "\" NOT INDEXED");
     std::uint32_t hash = 0;
     while (rows.executeStep()) {
       for (int column = 0; column < rows.getColumnCount(); ++column) {
@@ -63,16 +64,16 @@ class ShippedRun {
   ShippedResult run();
 
  private:
-  // Each ends with the first violation.
+  // Each phase ends early at the first violation.
   void get_into_trouble();
   void get_out_of_trouble();
-  // Each person gets something done.
+  // Reports `failure_message` as a violation unless every client completes an operation in time.
   void demand_progress(const std::string& otherwise);
   void demand_one_state();
   void demand_all_files();
   [[nodiscard]] bool all_are_equal() const;
   void check_messages(const ShippedNode& node);
-  // For whoever looks for where states differ.
+  // Writes a summary of each node's state to the trace, to help find where the states differ.
   void tell_states();
 
   const ShippedOptions options_;
@@ -83,7 +84,8 @@ class ShippedRun {
   Uploader uploader_{cluster_, files_, Rng(~options_.seed)};
 };
 
-// Small limits bring out what large ones hide: waiting, splitting, refusing, fetching from disk.
+// Some seeds get tiny flow limits, to exercise paths that the defaults rarely reach: waiting, splitting
+// appends, rejecting proposals and fetching entries from disk.
 raft::FlowConfig draw_flow(Rng rng) {
   raft::FlowConfig flow;
   if (rng.chance(40)) {
@@ -99,13 +101,14 @@ raft::FlowConfig draw_flow(Rng rng) {
   return flow;
 }
 
-// Other bugs are found without it.
+// Only half of the seeds change the membership, because runs with a fixed membership find different bugs.
 bool changes_members(std::uint64_t seed) { return seed % 2 == 0; }
 
 // With uploads the operator wipes a disk only while all nodes are ready, so most runs go without them.
 bool uploads_files(std::uint64_t seed) { return seed % 3 == 0; }
 
-// Where learners learn for longer, several are let vote at once, by way of a joint configuration.
+// Half of the seeds keep new nodes as learners for longer. Several are then promoted at once, which requires
+// a joint configuration.
 raft::StewardshipLimits draw_steward(std::uint64_t seed) {
   raft::StewardshipLimits steward = changes_members(seed) ? kQuickSteward : kPatientSteward;
   if (changes_members(seed / 2)) {
@@ -127,7 +130,8 @@ ShippedRun::ShippedRun(const ShippedOptions& options, Listener listener)
       nemesis_(cluster_, operator_, cluster_.rng.fork(),
                {.most_deeds = options.most_deeds, .changes_members = changes_members(options.seed)}) {}
 
-// With all that was answered: what has been applied is committed a moment later.
+// Returns true if all voters have committed identical states that include every position that a client has
+// seen. A node responds before it commits its state, so this can be false for a moment.
 bool ShippedRun::all_are_equal() const {
   std::vector<SQLite::Database> states;
   std::set<std::int64_t> positions;
@@ -137,7 +141,7 @@ bool ShippedRun::all_are_equal() const {
       positions.insert(states.back().execAndGet("SELECT applied FROM state").getInt64());
     }
   } catch (const SQLite::Exception&) {
-    return false;  // just now another's state takes the place of this one
+    return false;  // A snapshot is replacing a node's state right now.
   }
   if (positions.size() != 1 ||
       *positions.begin() < static_cast<std::int64_t>(cluster_.history.begins().value())) {
@@ -148,7 +152,8 @@ bool ShippedRun::all_are_equal() const {
   return hashes.size() == 1;
 }
 
-// Each acknowledged message is where it was told to be, and none is there twice but the retracted.
+// Checks that each acknowledged message is at its acknowledged position, and that no message occurs twice.
+// The query skips retracted messages.
 void ShippedRun::check_messages(const ShippedNode& node) {
   SQLite::Database db = open_state(node);
   SQLite::Statement rows(db, "SELECT id, body FROM message WHERE body NOT LIKE '(%' ORDER BY id");
@@ -180,7 +185,7 @@ void ShippedRun::demand_one_state() {
   cluster_.people->stop();
   uploader_.stop();
   nemesis_.let_live();
-  // What is open is committed within 50 ms; the state of each is looked at now and then.
+  // Nodes commit their open transactions within 50 ms, so it is enough to compare the states every 100 ms.
   Time next_look{0};
   const auto are_equal = [this, &next_look] {
     if (!cluster_.people->are_done() || cluster_.scheduler.now() < next_look) {
@@ -195,7 +200,8 @@ void ShippedRun::demand_one_state() {
   }
 }
 
-// In runs with chores one chunk is lost everywhere, which must not keep any node from being ready.
+// In runs with extra commands, one chunk exists on no disk (see SimulatedClients::draw_file_command). That
+// must not keep any node from becoming ready.
 void ShippedRun::demand_all_files() {
   Time next_look{0};
   const auto have_all = [this, &next_look] {
@@ -212,14 +218,15 @@ void ShippedRun::demand_all_files() {
 
 void ShippedRun::get_into_trouble() {
   cluster_.start();
-  // A wiped disk before the founding is a new node, and all are awaited: trouble begins after it.
+  // Faults begin only after the cluster works. Bootstrap waits for all listed nodes, and a disk that was
+  // wiped before then would just be a new node.
   demand_progress("a new cluster takes no writes");
   if (uploads_files(options_.seed)) {
     cluster_.observe_status([this](const ShippedNode& node) { files_.on_status(node); });
     uploader_.start();
   }
   nemesis_.start();
-  if (options_.seed % 4 == 1) {  // the format is raised in the midst of trouble
+  if (options_.seed % 4 == 1) {  // The extra commands raise the state format during the faults.
     cluster_.scheduler.after(options_.trouble / 4, [this] { cluster_.people->give_chores(); });
   }
   for (Duration left = options_.trouble; left > Duration(0); left -= kVerifiedEvery) {
@@ -230,7 +237,8 @@ void ShippedRun::get_into_trouble() {
 }
 
 void ShippedRun::get_out_of_trouble() {
-  // Who is a majority changes under its hands, if members change while others fail.
+  // In runs that change the membership, the chosen nodes might stop being a majority, so those runs skip this
+  // phase.
   if (!changes_members(options_.seed)) {
     cluster_.people->ask_only(nemesis_.spare_majority());
     demand_progress("a healthy majority does not go on");
@@ -243,7 +251,7 @@ void ShippedRun::get_out_of_trouble() {
   demand_progress("a healed cluster does not go on");
   if (uploads_files(options_.seed) && changes_members(options_.seed) && options_.nodes >= 3) {
     nemesis_.let_live();
-    cluster_.people->stop();  // only the uploader goes on, which halves the time of this phase
+    cluster_.people->stop();  // Only the uploader continues, which halves the time of this phase.
     run_maintenance(cluster_, operator_, files_, cluster_.rng.fork());
   }
   demand_one_state();

@@ -35,8 +35,8 @@ constexpr std::array<std::pair<std::string_view, ShippedPlant>, 9> kPlants = {
      {"endless_queue", ShippedPlant::endless_queue},
      {"ready_without_files", ShippedPlant::ready_without_files}}};
 
-// What a child says, one line each: "seed N" before it runs N, "told LINE", "fail WHAT", and in the end
-// "total …".
+// Sends one line from a child to the parent. The lines are "seed N" before seed N runs, "told LINE" for each
+// trace line, and finally either "fail DESCRIPTION" or "total" followed by the counters.
 void say(int to, std::string line) {
   std::ranges::replace(line, '\n', ' ');
   line += '\n';
@@ -60,8 +60,8 @@ void add(ShippedTotal& total, const ShippedResult& result) {
   }
 }
 
-// Files of megabytes come and go with each node: their memory is kept. SQLite has one thread here, and nobody
-// asks how much it allocates.
+// Makes malloc keep freed memory, because each node allocates and frees files of several megabytes. Also
+// turns off SQLite's mutexes and memory statistics, which the single-threaded simulator does not need.
 void save_time() {
   ::sqlite3_config(SQLITE_CONFIG_SINGLETHREAD);
   ::sqlite3_config(SQLITE_CONFIG_MEMSTATUS, 0);
@@ -98,10 +98,10 @@ void save_time() {
 struct ShippedChild {
   pid_t pid = 0;
   int from = -1;
-  std::uint64_t seed = 0;  // that it runs
+  std::uint64_t seed = 0;  // The seed that the child is running.
   std::uint64_t seeds = 0;
   std::string unread;
-  bool has_finished = false;  // it said how it ended
+  bool has_finished = false;  // The child has sent its "fail" or "total" line.
 };
 
 class ShippedSoak {
@@ -131,7 +131,7 @@ class ShippedSoak {
     const std::uint64_t last = std::min(seeds_.last, first + kSeedsPerChild - 1);
     int ends[2];
     base::ensure(::pipe(ends) == 0, "a pipe can be made");
-    std::fflush(nullptr);  // or the child would print it again
+    std::fflush(nullptr);  // Otherwise the child would print the buffered output again.
     const pid_t pid = ::fork();
     base::ensure(pid >= 0, "a process can be made");
     if (pid == 0) {
@@ -149,7 +149,7 @@ class ShippedSoak {
       polled.push_back(pollfd{child.from, POLLIN, 0});
     }
     if (::poll(polled.data(), polled.size(), -1) < 0) {
-      return;  // interrupted
+      return;  // Interrupted by a signal.
     }
     for (std::size_t i = polled.size(); i-- > 0;) {
       if (polled[i].revents != 0 && !hear(children_[i])) {
@@ -159,7 +159,7 @@ class ShippedSoak {
     }
   }
 
-  // False: the child has closed its end.
+  // Returns false if the child has closed the pipe.
   bool hear(ShippedChild& child) {
     std::array<char, 65'536> buffer{};
     const ssize_t count = ::read(child.from, buffer.data(), buffer.size());

@@ -1,5 +1,6 @@
-// Many seeds of run_shipped in child processes: a broken invariant ends the child and not the whole. And what
-// is left of a failure when all that it does not need is taken away. Owned by: nobody. One thread (it forks).
+// Runs a range of seeds and minimizes failures. The seeds run in child processes, so that a failed assertion
+// ends only the child and is reported as a failure of its seed. These functions fork, so call them only from
+// a single-threaded process.
 #pragma once
 
 #include <cstdint>
@@ -12,8 +13,8 @@
 namespace parley::sim {
 
 struct ShippedSeeds {
-  ShippedOptions options;    // its seed is not looked at
-  bool mixes_sizes = false;  // 3 or 5 nodes, by the seed
+  ShippedOptions options;    // Its `seed` is ignored.
+  bool mixes_sizes = false;  // If true, each seed determines whether its cluster has 3 or 5 nodes.
   std::uint64_t first = 1;
   std::uint64_t last = 100;
   unsigned processes = 1;
@@ -27,9 +28,9 @@ struct ShippedFailure {
 };
 
 struct ShippedTotal {
-  // Of the lowest seed that was seen to fail; later ones may not have been tried.
+  // The failure with the lowest seed. Later seeds may not have been run.
   std::optional<ShippedFailure> failure;
-  std::uint64_t seeds = 0;  // that went well
+  std::uint64_t seeds = 0;  // The number of seeds that passed.
   std::uint64_t writes = 0;
   std::uint64_t reads = 0;
   std::uint64_t elections = 0;
@@ -39,12 +40,14 @@ struct ShippedTotal {
   Counts faults;
 };
 
-// `progress` is called now and then with what was done so far. `listener` hears every run.
+// Runs the seeds until one fails. `progress` is called repeatedly with the totals so far. `listener` receives
+// the trace of every run.
 [[nodiscard]] ShippedTotal soak_shipped(const ShippedSeeds& seeds,
                                         const std::function<void(const ShippedTotal&)>& progress = {},
                                         const Listener& listener = {});
 
-// The fewest of the first deeds with which this run, which fails, still fails.
+// Given the options of a failing run, finds by bisection the lowest `max_faults` with which the run still
+// fails.
 [[nodiscard]] std::uint64_t fewest_deeds(const ShippedOptions& failing);
 
 [[nodiscard]] std::string_view name(ShippedPlant plant);

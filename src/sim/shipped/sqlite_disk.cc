@@ -16,18 +16,18 @@
 namespace parley::sim {
 namespace {
 
-constexpr int kSectorBytes = 4'096;  // what SQLite assumes of most disks
+constexpr int kSectorBytes = 4'096;  // The size that SQLite assumes for most disks.
 constexpr int kLongestPath = 256;
 
-// One connection's hold on a file.
+// One connection's handle for a file.
 struct OpenFile {
   std::string path;
   std::unique_ptr<RandomAccessFile> file;
   int lock = SQLITE_LOCK_NONE;
-  bool syncs_folder = false;  // with the first sync: its name is new
+  bool syncs_folder = false;  // The file is new, so its first sync also syncs the folder.
 };
 
-// What the connections to one file have in common.
+// The data that all handles of one file share: the shared-memory regions and their locks.
 struct Common {
   std::vector<const OpenFile*> open;
   std::vector<std::unique_ptr<std::vector<std::max_align_t>>> memory;
@@ -56,21 +56,21 @@ struct SqliteDisk::State {
   std::string name;
   sqlite3_vfs vfs{};
   sqlite3_io_methods methods{};
-  std::map<std::string, Common> common;  // by path
+  std::map<std::string, Common> common;  // Keyed by path.
   bool is_full = false;
   bool next_sync_fails = false;
 
   struct Calls;
 };
 
-// What SQLite calls. It gives szOsFile bytes to each file.
+// The callbacks of the VFS. SQLite allocates szOsFile bytes for each open file, which hold a Slot.
 struct SqliteDisk::State::Calls {
   struct Slot {
     sqlite3_file base;
     State* state;
     OpenFile* open;
   };
-  // NOLINTNEXTLINE(cppcoreguidelines-pro-type-reinterpret-cast): SQLite's way to have files of one's own
+  // NOLINTNEXTLINE(cppcoreguidelines-pro-type-reinterpret-cast): a VFS extends sqlite3_file by casting
   static Slot& slot(sqlite3_file* file) { return *reinterpret_cast<Slot*>(file); }
   static OpenFile& open_file(sqlite3_file* file) { return *slot(file).open; }
   static Common& common(sqlite3_file* file) { return slot(file).state->common.at(open_file(file).path); }
@@ -80,7 +80,7 @@ struct SqliteDisk::State::Calls {
     State& self = state(vfs);
     file->pMethods = nullptr;
     if (name == nullptr) {
-      return SQLITE_CANTOPEN;  // temporary files are in memory
+      return SQLITE_CANTOPEN;  // Temporary files are not needed, because they are kept in memory.
     }
     const bool is_new = !self.files.has_file(name);
     if (is_new && self.is_full) {
@@ -133,7 +133,7 @@ struct SqliteDisk::State::Calls {
     return SQLITE_OK;
   }
 
-  // Whoever has the lock gets no turn meanwhile.
+  // Sleeping for a lock is pointless, because its holder runs on the same thread.
   static int sleep(sqlite3_vfs* /*vfs*/, int /*microseconds*/) { return 0; }
 
   static int close(sqlite3_file* file) {
@@ -157,7 +157,7 @@ struct SqliteDisk::State::Calls {
     return *got == wanted.size() ? SQLITE_OK : SQLITE_IOERR_SHORT_READ;
   }
 
-  // What is there may be written again.
+  // Returns true if the file already has these bytes at this offset. A full disk still allows such a write.
   static bool has(sqlite3_file* file, const void* bytes, int size, sqlite3_int64 at) {
     std::string there(static_cast<std::size_t>(size), '\0');
     return read(file, there.data(), size, at) == SQLITE_OK &&
@@ -206,7 +206,7 @@ struct SqliteDisk::State::Calls {
     if (own.lock >= level) {
       return SQLITE_OK;
     }
-    int highest = SQLITE_LOCK_NONE;  // of the others
+    int highest = SQLITE_LOCK_NONE;  // The strongest lock that another handle holds.
     for (const OpenFile* const other : common(file).open) {
       if (other != &own) {
         highest = std::max(highest, other->lock);
@@ -303,7 +303,7 @@ SqliteDisk::State::State(FaultyFileSystem& disk)
   methods.xShmLock = Calls::lock_memory;
   methods.xShmBarrier = Calls::barrier;
   methods.xShmUnmap = Calls::unmap_memory;
-  vfs = *sqlite3_vfs_find(nullptr);  // clocks and the like are the real one's
+  vfs = *sqlite3_vfs_find(nullptr);  // Inherits the clock and the remaining callbacks from the default VFS.
   vfs.pNext = nullptr;
   vfs.szOsFile = static_cast<int>(sizeof(Calls::Slot));
   vfs.mxPathname = kLongestPath;

@@ -1,7 +1,8 @@
-// SqliteDisk: SQLite's files on a FaultyFileSystem, so that a state loses, tears and runs out of what the log
-// beside it does, at the speed of memory. Locks and shared memory are between connections of one process,
-// which all end before the next one begins. Owned by: a simulated node, longer than its connections. One
-// thread.
+// SqliteDisk is an SQLite VFS that keeps SQLite's files on a FaultyFileSystem. The state then suffers the
+// same lost writes, torn writes and lack of space as the log, at the speed of memory.
+//
+// Locks and shared memory work only between the connections of one simulated process, which must all be
+// closed before the next process starts. The object must outlive its connections. Not thread-safe.
 #pragma once
 
 #include <memory>
@@ -18,11 +19,12 @@ class SqliteDisk {
   SqliteDisk(const SqliteDisk&) = delete;
   SqliteDisk& operator=(const SqliteDisk&) = delete;
 
-  // For chat::StateOptions::vfs.
+  // Returns the name of the VFS, for chat::StateOptions::vfs.
   [[nodiscard]] const std::string& vfs() const;
-  // Nothing more fits into any of SQLite's files; the log has a disk of its own.
+  // While `is_full` is true, SQLite can neither create nor change files. The log is unaffected, as if it had
+  // its own disk.
   void set_full(bool is_full);
-  // The next sync of any of SQLite's files.
+  // Makes the next sync of any of SQLite's files fail.
   void fail_next_sync();
 
  private:

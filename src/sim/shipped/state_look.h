@@ -1,5 +1,5 @@
-// StateLook: what a node's state file says of itself, through a connection of its own that holds no snapshot
-// between two looks. Owned by: a simulated process. One thread.
+// StateHashReader reads the applied position and the state hash from a node's state file, for the checkers.
+// It uses its own SQLite connection, and holds no read snapshot between calls. Not thread-safe.
 #pragma once
 
 #include <cstdint>
@@ -22,9 +22,11 @@ class StateLook {
   StateLook(const StateLook&) = delete;
   StateLook& operator=(const StateLook&) = delete;
 
-  // What is committed. Nothing: the file cannot be read now, or its rows are not counted.
+  // Returns the committed position and hash. Returns nullopt if the file cannot be read now or its hash is
+  // not up to date.
   [[nodiscard]] std::optional<Seen> look();
-  // The file may be another one.
+  // Closes the connection, so that the next read() opens `state`. Call this when the state file may have been
+  // replaced.
   void look_at(chat::StateOptions state);
 
  private:

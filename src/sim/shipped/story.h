@@ -1,5 +1,5 @@
-// Story: what happens in a run, as lines for people. Without a listener nothing is put into words. Owned by:
-// the run. One thread.
+// Trace reports the events of a simulation as human-readable lines, each with its virtual time. Without a
+// listener it formats nothing, so tracing costs little when it is off. Not thread-safe.
 #pragma once
 
 #include <fmt/core.h>

@@ -16,8 +16,8 @@ constexpr Duration kLongestUploadPause{200'000};
 constexpr Duration kUploadStepLimit{600'000};
 constexpr Duration kUploadLimit{1'500'000};
 constexpr std::uint64_t kDeletionsPercent = 15;
-// Under the smallest flow limits a node applies entries more slowly than uploads add them. That node becomes
-// ready only after the uploads end.
+// Uploads pause at this many files. Under the smallest flow limits, a node applies entries more slowly than
+// uploads add them, and would not become ready while the uploads continue.
 constexpr std::size_t kMaxUploadedFiles = 80;
 
 }  // namespace
@@ -39,7 +39,7 @@ void Uploader::begin() {
     begin_later();
     return;
   }
-  // A node that dies never answers.
+  // A node that crashes never responds, so each attempt needs a timeout.
   cluster_.scheduler.after(kUploadLimit, [this, attempt = attempt_] {
     if (attempt == attempt_) {
       begin_later();

@@ -1,6 +1,6 @@
-// Uploader is a simulated client that uploads files of one chunk, and now and then deletes one. For each
-// chunk it takes the steps that service/chunks.cc takes, through one node. After a failure it starts over
-// with a new file through another node.
+// Uploader is a simulated client that uploads files of one chunk, and occasionally deletes one. For each
+// chunk it takes the same steps as service/chunks.cc, through one node. After a failure it starts over with a
+// new file and a newly drawn node. Not thread-safe.
 #pragma once
 
 #include <cstdint>
@@ -16,7 +16,7 @@ class Uploader {
   Uploader(ShippedCluster& cluster, FileChecker& checker, Rng rng);
 
   void start() { begin_later(); }
-  // The current attempt may still finish.
+  // Starts no further attempts. The current attempt may still finish.
   void stop() { is_stopping_ = true; }
 
  private:
@@ -26,7 +26,7 @@ class Uploader {
   };
   using OnDone = std::move_only_function<void(const chat::CommandResult&)>;
 
-  // Ends the current attempt, so that late answers to it are ignored.
+  // Schedules the next attempt, and ends the current one so that late responses to it are ignored.
   void begin_later();
   void begin();
   void create_account();
@@ -42,7 +42,7 @@ class Uploader {
   FileChecker& checker_;
   Rng rng_;
   chat::Authority self_;
-  ShippedNode* node_ = nullptr;  // of the current attempt
+  ShippedNode* node_ = nullptr;  // The node that the current attempt uses.
   std::uint64_t attempt_ = 0;
   std::deque<Upload> acknowledged_;
   bool is_stopping_ = false;

@@ -1,5 +1,5 @@
-// ShippedWorld: what a simulated node has around it; each has its own, with its own clock. Owned by: the run.
-// One thread.
+// NodeContext bundles the surroundings of a simulated node: references to the shared scheduler, network,
+// checkers and trace, plus the node's settings and its clock. Each node has its own copy. Not thread-safe.
 #pragma once
 
 #include <algorithm>
@@ -23,20 +23,20 @@
 
 namespace parley::sim {
 
-// What a node does wrong, so that a test sees that it is found.
+// A deliberate bug that the simulator can switch on, so that a test can verify that a checker finds it.
 enum class ShippedPlant : std::uint8_t {
   none,
-  lying_disk,           // acknowledges syncs, and does nothing
-  persisted_early,      // the log is told that a batch is stored while it is being written
-  stale_read,           // a linearizable read is answered at once
-  retry_as_new,         // a client asks again under a new request_id
-  skip_entry,           // a committed entry is not applied
-  deaf_after_restart,   // a node that has started again hears nobody
-  endless_queue,        // the core gives out more than it was told to
-  ready_without_files,  // a node reports ready before it has copied the files
+  lying_disk,           // The disk reports syncs as successful but makes nothing durable.
+  persisted_early,      // A batch is reported as stored while it is still being written.
+  stale_read,           // A linearizable read skips its read barrier.
+  retry_as_new,         // A client retries a write under a new request id.
+  skip_entry,           // A committed entry is not applied.
+  deaf_after_restart,   // A restarted node ignores all messages from its peers.
+  endless_queue,        // The core ignores its limit on unapplied entries.
+  ready_without_files,  // A node reports ready before it has copied the files.
 };
 
-// A monotonic clock that is too fast or too slow. It never jumps.
+// A monotonic clock that can run faster or slower than virtual time. It never jumps.
 class DriftingClock {
  public:
   [[nodiscard]] Duration at(Time now) const { return shown_ + (now - since_) * speed_percent_ / 100; }
@@ -45,7 +45,8 @@ class DriftingClock {
     since_ = now;
     speed_percent_ = percent;
   }
-  // How long it takes until it shows so much more; at least a moment.
+  // Returns how much virtual time must pass for this clock to advance by `amount`. The result is at least 1
+  // µs.
   [[nodiscard]] Duration until(Duration more) const {
     return std::max(Duration(1), more * 100 / speed_percent_ + Duration(1));
   }
@@ -56,13 +57,13 @@ class DriftingClock {
   std::int64_t speed_percent_ = 100;
 };
 
-// Of the log, for one write with its sync.
+// The range of times that one log write takes, including its sync.
 struct WriteTime {
   Duration shortest{80};
   Duration longest{3'000};
 };
 
-// So little that who was away for a moment needs a snapshot.
+// Retains so little log that a node needs a snapshot even after a brief absence.
 inline constexpr node::LogRetention kShortLog{.keep_bytes = 16'384, .keep_entries = 16, .most_bytes = 32'768};
 
 struct ShippedWorld {
@@ -72,20 +73,21 @@ struct ShippedWorld {
   Ledger& ledger;
   CoreWatch& cores;
   const Story& story;
-  std::vector<node::ListedNode> listed;
-  std::vector<std::string> join{};  // instead: of whoever may take this node in
+  std::vector<node::ListedNode> listed;  // The node's --cluster list.
+  // The --join addresses of a node that is added later, instead of `listed`.
+  std::vector<std::string> join{};
   raft::FlowConfig flow;
   WriteTime log_write;
   node::LogRetention retention = kShortLog;
   raft::StewardshipLimits stewardship{};
-  bool has_priorities = false;
+  bool has_priorities = false;  // If true, each node's priority equals its id.
   ShippedPlant plant = ShippedPlant::none;
   DriftingClock clock;
 
   [[nodiscard]] node::SteadyTime now() const {
     return node::SteadyTime(std::chrono::hours(1) + clock.at(scheduler.now()));
   }
-  // The right wall clock; those of the nodes are moved.
+  // Returns the true wall time. Each node adds its own offset to it.
   [[nodiscard]] std::chrono::milliseconds wall_clock() const {
     return std::chrono::milliseconds(1'700'000'000'000) +
            std::chrono::duration_cast<std::chrono::milliseconds>(scheduler.now());
