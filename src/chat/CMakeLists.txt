@@ -1,4 +1,4 @@
-# SQLite, protobuf and libsodium stay inside: no public header of chat includes them.
+# SQLite, protobuf and libsodium are implementation details: no public header of this library includes them.
 parley_library(parley_chat
   SOURCES account_table.cc checked_disk.cc command_codec.cc errors.cc event_table.cc glob.cc message_table.cc names.cc
     page_sums.cc page_token.cc
@@ -12,5 +12,5 @@ parley_library(parley_chat
     search_shards.cc search_words.cc unread_counter.cc
     file_names.cc task_table.cc turn_file_deletion.cc turn_tasks.cc
   DEPENDS parley_base parley_proto Boost::headers SQLiteCpp SQLite::SQLite3 PkgConfig::sodium PkgConfig::utf8proc)
-# Its declarations are left out of the header otherwise; Debian's library has it.
+# sqlite3.h declares the preupdate hook only if this macro is defined. Debian's SQLite is built with the hook.
 target_compile_definitions(parley_chat PRIVATE SQLITE_ENABLE_PREUPDATE_HOOK)

@@ -10,7 +10,7 @@ parley_test(chat_test
 parley_test(chat_state_test
   SOURCES checked_disk_test.cc rows_behind_test.cc state_copy_test.cc state_hash_test.cc state_inspection_test.cc
   DEPENDS chat_world)
-# A test reads the statements that the source has.
+# The SQL cost tests extract the SQL statements from the source code.
 set_property(SOURCE budget_test.cc APPEND PROPERTY COMPILE_DEFINITIONS "PARLEY_SOURCES=\"${PROJECT_SOURCE_DIR}/src\"")
 set_property(SOURCE search_test.cc APPEND PROPERTY COMPILE_DEFINITIONS
   "PARLEY_SEARCH_WORDS=\"${CMAKE_CURRENT_SOURCE_DIR}/search_words.tsv\"")

@@ -1,4 +1,5 @@
-// Who may come in, as the log decides it.
+// Tests the state machine's access control: admins, registration modes, invitation and reset links, the login
+// rate limit and the audit log.
 #include <gmock/gmock.h>
 
 #include "base/limits.h"
@@ -11,7 +12,7 @@ class Access : public ::testing::Test {
  protected:
   static Origin at(int place) { return {"address", "network " + std::to_string(place), "device"}; }
 
-  // Twice: the same bytes again change nothing.
+  // Applies the command twice, checks that the repetition changes nothing, and returns the verdict.
   Verdict ask(const Command& command) {
     const CommandResult first = world_.apply(command);
     const std::string rows = world_.dumped({"state"});
@@ -31,7 +32,8 @@ class Access : public ::testing::Test {
     return world_.apply(LogIn{world_.key(), user.id, user.version, world_.new_session(), at(place)}).verdict;
   }
   Verdict reset(const LinkHash& link) { return ask(ResetPassword{world_.key(), at(0), link, "new"}); }
-  // How many are answered before the budget is spent.
+  // Tries wrong passwords until the rate limit is reached. Returns how many attempts were allowed before
+  // that.
   std::size_t guess(const testing::User& user, int place) {
     std::size_t answered = 0;
     while (
@@ -51,7 +53,7 @@ class Access : public ::testing::Test {
   const LinkHash link_ = hash_of_code("abc");
 };
 
-TEST_F(Access, TheFormatIsRaisedByTheFirstCommandThatNeedsItAndTakenBackWithIt) {
+TEST_F(Access, FirstCommandThatNeedsANewFormatRaisesItAndACrashRollsItBack) {
   EXPECT_EQ(world_.read().format(), StateFormat::first);
   EXPECT_EQ(world_.read().standing(ann_.id), Standing::admin);
   EXPECT_EQ(log_in(bob_, 0), Verdict::done);
@@ -64,7 +66,7 @@ TEST_F(Access, TheFormatIsRaisedByTheFirstCommandThatNeedsItAndTakenBackWithIt) 
   EXPECT_EQ(world_.read().standing(bob_.id), Standing::member);
 }
 
-TEST_F(Access, AMemberMayDoNothingOfAnAdmins) {
+TEST_F(Access, RejectsAdminCommandsFromOrdinaryAccountsOrWithInvalidTargets) {
   EXPECT_EQ(act<SetRegistration>(bob_, Registration::closed), Verdict::not_admin);
   EXPECT_EQ(act<MakeLink>(bob_, link_), Verdict::not_admin);
   EXPECT_EQ(act<RevokeLink>(bob_, LinkId(1)), Verdict::not_admin);
@@ -76,7 +78,7 @@ TEST_F(Access, AMemberMayDoNothingOfAnAdmins) {
   EXPECT_EQ(act<SetStanding>(ann_, Whom{"bob", AccountId(99)}, Standing::admin), Verdict::no_such_account);
 }
 
-TEST_F(Access, AnInvitationLetsInSoManyForSoLong) {
+TEST_F(Access, InvitationHasLimitedUsesAndExpires) {
   act<SetRegistration>(ann_, Registration::by_invitation);
   EXPECT_EQ(come("bob"), Verdict::invitation_needed) << "and nothing about the name";
   EXPECT_EQ(ask(CreateAccount{world_.key(), "old", "hash", world_.new_session()}),
@@ -97,7 +99,7 @@ TEST_F(Access, AnInvitationLetsInSoManyForSoLong) {
   EXPECT_THAT(world_.dumped(), ::testing::HasSubstr("link\nmember"));
 }
 
-TEST_F(Access, AResetIsGoodOnceEndsAllSessionsAndLiftsTheLock) {
+TEST_F(Access, ResetLinkWorksOnceEndsAllSessionsAndClearsFailedLogins) {
   act<SetRegistration>(ann_, Registration::by_invitation);
   guess(bob_, 0);
   act<MakeLink>(ann_, link_, Whom{"bob"});
@@ -112,7 +114,7 @@ TEST_F(Access, AResetIsGoodOnceEndsAllSessionsAndLiftsTheLock) {
   EXPECT_EQ(log_in(bob_, 0), Verdict::done);
 }
 
-TEST_F(Access, WhoIsDisabledLeavesNoWayBackIn) {
+TEST_F(Access, DisablingAnAccountEndsItsSessionsLoginsAndLinks) {
   act<SetStanding>(ann_, Whom{"bob"}, Standing::admin);
   EXPECT_EQ(act<MakeLink>(bob_, link_, Whom{"ann"}), Verdict::done);
   act<SetStanding>(ann_, Whom{"bob"}, Standing::disabled);
@@ -123,7 +125,7 @@ TEST_F(Access, WhoIsDisabledLeavesNoWayBackIn) {
   EXPECT_EQ(log_in(bob_, 0), Verdict::done);
 }
 
-TEST_F(Access, GuessesAtANameStayInTheirBudgetWhetherOrNotItExists) {
+TEST_F(Access, LimitsFailedLoginsPerNameWhetherOrNotTheAccountExists) {
   EXPECT_EQ(log_in(bob_, 0), Verdict::done);
   std::size_t answered = 0;
   for (int place = 1; place <= 120; ++place) {
@@ -147,7 +149,7 @@ TEST_F(Access, GuessesAtANameStayInTheirBudgetWhetherOrNotItExists) {
   EXPECT_THAT(world_.dumped(), ::testing::HasSubstr("guess\nhome"));
 }
 
-TEST_F(Access, OneNetworkCannotTryAllNames) {
+TEST_F(Access, LimitsFailedLoginsPerNetworkAcrossNames) {
   std::size_t answered = 0;
   for (int name = 0; name < 10; ++name) {
     answered += guess({.name = std::to_string(name)}, 1);
@@ -155,7 +157,7 @@ TEST_F(Access, OneNetworkCannotTryAllNames) {
   EXPECT_EQ(answered, 50U);
 }
 
-TEST_F(Access, NoFloodPushesOutWhatAnAdminDid) {
+TEST_F(Access, ManyLoginsDoNotEvictAdminActionsFromTheAuditLog) {
   act<SetRegistration>(ann_, Registration::closed);
   for (int again = 0; again < 50; ++again) {
     log_in(bob_, 0);

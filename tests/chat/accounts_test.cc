@@ -1,4 +1,4 @@
-// Accounts and sessions (docs/testing.md, J4).
+// Tests accounts and sessions in the state machine, including scenario J4 of tests/scenarios.md.
 #include <gmock/gmock.h>
 
 #include "base/limits.h"
@@ -23,7 +23,7 @@ std::vector<std::string> names(const base::Result<Page<Account>>& page) {
 
 const SessionsEnded* ended(const SharedEvent& event) { return std::get_if<SessionsEnded>(&event->what); }
 
-TEST(Accounts, CreateAndLookUp) {
+TEST(Accounts, CreatedAccountCanBeLookedUp) {
   World world;
   const User ada = world.create("ada");
   EXPECT_EQ(ada.id.value(), world.position().value());
@@ -38,7 +38,7 @@ TEST(Accounts, CreateAndLookUp) {
   EXPECT_FALSE(world.read().credentials("bob")->has_value());
 }
 
-TEST(Accounts, TakenName) {
+TEST(Accounts, RejectsNameThatIsTaken) {
   World world;
   const User ada = world.create("ada");
   const auto again = world.apply(CreateAccount{
@@ -49,7 +49,7 @@ TEST(Accounts, TakenName) {
   EXPECT_EQ(world.read().credentials(ada.id)->value().password_hash, "hash of ada");
 }
 
-TEST(Accounts, LogInAndOut) {
+TEST(Accounts, LogOutEndsOnlyTheCallersSession) {
   World world;
   User ada = world.create("ada");
   const SessionHash first = ada.session;
@@ -67,12 +67,12 @@ TEST(Accounts, LogInAndOut) {
   ASSERT_EQ(world.events.size(), 1U);
   ASSERT_NE(ended(world.events[0]), nullptr);
   EXPECT_THAT(ended(world.events[0])->sessions, ElementsAre(ada.session));
-  // J4: logged out at one node, the token used at another in the next millisecond.
+  // J4: the token is refused by the very next command, at whichever node that command arrives.
   EXPECT_EQ(world.try_send(ada, "ada").verdict, Verdict::session_ended);
 }
 
-// The same bytes, proposed again after a change of leader, must not bring the session back.
-TEST(Accounts, LogInProposedTwiceAfterLogOut) {
+// A node may propose the same LogIn command again after a change of leader.
+TEST(Accounts, RepeatedLogInCommandDoesNotRestoreALoggedOutSession) {
   World world;
   User ada = world.create("ada");
   (void)world.log_in(ada);
@@ -85,7 +85,7 @@ TEST(Accounts, LogInProposedTwiceAfterLogOut) {
   EXPECT_FALSE(world.read().session(ada.session)->has_value());
 }
 
-TEST(Accounts, J4_OldPasswordRacesChange) {
+TEST(Accounts, J4_RejectsCommandsThatVerifiedTheOldPassword) {
   World world;
   User ada = world.create("ada");
   User elsewhere = ada;
@@ -97,18 +97,19 @@ TEST(Accounts, J4_OldPasswordRacesChange) {
                                       .new_password_hash = hash});
   };
   EXPECT_EQ(change(ada, "first").verdict, Verdict::done);
-  // Of two racing changes one wins: the other's session is over, and even its own would not help.
+  // Only the first of two racing changes succeeds. The second fails because its session has ended. From the
+  // surviving session it fails too, because it verified the old password.
   EXPECT_EQ(change(elsewhere, "second").verdict, Verdict::session_ended);
   EXPECT_EQ(change(ada, "second").verdict, Verdict::password_changed);
   EXPECT_EQ(to_error(change(ada, "third")), wrong_name_or_password()) << "not final: this attempt alone";
-  // A log-in that had checked the old password comes too late.
+  // A login that verified the old password is refused as well.
   EXPECT_EQ(world.log_in(elsewhere).verdict, Verdict::password_changed);
   EXPECT_EQ(world.read().credentials("ada")->value().password_hash, "first");
   EXPECT_EQ(world.read().credentials("ada")->value().version, PasswordVersion(2));
   EXPECT_TRUE(world.read().session(ada.session)->has_value());
 }
 
-TEST(Accounts, ChangeEndsOtherSessionsAndTheirWatches) {
+TEST(Accounts, PasswordChangeEndsOtherSessionsAndTheirWatches) {
   World world;
   User ada = world.create("ada");
   const SessionHash first = ada.session;
@@ -124,7 +125,7 @@ TEST(Accounts, ChangeEndsOtherSessionsAndTheirWatches) {
   EXPECT_EQ(ended(world.events[0])->kept, ada.session);
 }
 
-TEST(Accounts, TwentySessionsTheOldestGoes) {
+TEST(Accounts, ExceedingTheSessionLimitEndsTheOldestSession) {
   World world;
   User ada = world.create("ada");
   std::vector<SessionHash> sessions{ada.session};
@@ -145,7 +146,7 @@ TEST(Accounts, SessionsExpireInClusterTime) {
   const User ada = world.create("ada");
   const std::int64_t expires_ms = world.stamp().cluster_time_ms + base::kSessionLifetime_ms;
   world.stamp().cluster_time_ms = expires_ms - 1;
-  world.stamp().wall_unix_ms += 10 * base::kSessionLifetime_ms;  // no wall clock ends a session
+  world.stamp().wall_unix_ms += 10 * base::kSessionLifetime_ms;  // Wall time does not expire sessions.
   EXPECT_EQ(world.try_send(ada, "ada").verdict, Verdict::done);
   EXPECT_TRUE(world.read().session(ada.session)->has_value());
   world.stamp().cluster_time_ms = expires_ms;
@@ -163,8 +164,9 @@ CommandResult renew(World& world, const User& user) {
   return world.apply(RenewSession{.authority = user.authority()});
 }
 
-// Whoever looks in every few days stays logged in; so does the 20th session, not the one that nobody uses.
-TEST(Accounts, UseExtendsASession) {
+// A session that is used every few days does not expire. Renewal also protects a session from eviction: at
+// the session limit, the session that was least recently opened or renewed ends.
+TEST(Accounts, RenewalExtendsASession) {
   World world;
   User ada = world.create("ada");
   const SessionHash unused = ada.session;
@@ -187,7 +189,7 @@ TEST(Accounts, UseExtendsASession) {
   EXPECT_TRUE(world.read().session(used.session)->has_value()) << "another one went";
 }
 
-TEST(Accounts, ASessionIsRenewedOnceADay) {
+TEST(Accounts, SessionIsRenewedAtMostOnceADay) {
   World world;
   const User ada = world.create("ada");
   const std::string before = world.dumped({"state"});
@@ -204,7 +206,7 @@ TEST(Accounts, ASessionIsRenewedOnceADay) {
   EXPECT_TRUE(world.read().session(ada.session)->value().was_renewed);
 }
 
-TEST(Accounts, ARenewalNeverBringsASessionBack) {
+TEST(Accounts, RenewalDoesNotRestoreAnEndedSession) {
   World world;
   User ada = world.create("ada");
   const User first = ada;
@@ -220,12 +222,12 @@ TEST(Accounts, ARenewalNeverBringsASessionBack) {
   EXPECT_FALSE(world.read().session(ada.session)->has_value());
 }
 
-TEST(Accounts, NextExpiry) {
+TEST(Accounts, NextExpiryIsTheEarliestOfStoredResultsAndSessions) {
   World world;
   EXPECT_EQ(world.machine().next_expiry_cluster_time_ms(), std::nullopt);
   const std::int64_t start_ms = world.stamp().cluster_time_ms;
   (void)world.create("ada");
-  // The result of the creation goes first, then the session.
+  // The stored result of CreateAccount expires first, and the session later.
   EXPECT_EQ(world.machine().next_expiry_cluster_time_ms(), start_ms + base::kResultLifetime_ms);
   EXPECT_FALSE(world.machine().has_sweep_work());
   world.stamp().cluster_time_ms = start_ms + base::kResultLifetime_ms;
@@ -245,7 +247,7 @@ TEST(Accounts, ClusterTimeNeverGoesBack) {
   EXPECT_EQ(world.machine().last_stamp().cluster_time_ms, later_ms);
 }
 
-TEST(Accounts, DeletedNameIsAnotherAccount) {
+TEST(Accounts, ReusedNameBelongsToANewAccount) {
   World world;
   const User old = world.create("ada");
   const User bob = world.create("bob");
@@ -262,7 +264,7 @@ TEST(Accounts, DeletedNameIsAnotherAccount) {
   EXPECT_EQ(world.log_in(ghost).verdict, Verdict::password_changed);
 }
 
-TEST(Accounts, DeleteNeedsTheCheckedPassword) {
+TEST(Accounts, DeletionRequiresTheCurrentPasswordVersion) {
   World world;
   User ada = world.create("ada");
   ada.version = PasswordVersion(2);
@@ -270,7 +272,7 @@ TEST(Accounts, DeleteNeedsTheCheckedPassword) {
   EXPECT_TRUE(world.read().account("ada").has_value());
 }
 
-TEST(Accounts, ListByGlobInPages) {
+TEST(Accounts, ListsAccountsByGlobInPages) {
   World world;
   for (const char* name : {"anna", "anne", "annette", "bob", "z.1", "z_2"}) {
     (void)world.create(name);
@@ -283,7 +285,7 @@ TEST(Accounts, ListByGlobInPages) {
   EXPECT_THAT(names(world.read().accounts(me, "nobody*", {})), IsEmpty());
   const auto first = world.read().accounts(me, "*n*", {.page_size = 2});
   EXPECT_THAT(names(first), ElementsAre("anna", "anne"));
-  (void)world.create("anno");  // pages go on where they were
+  (void)world.create("anno");  // An account created between two pages does not disturb the paging.
   const auto second =
       world.read().accounts(me, "*n*", {.page_size = 2, .page_token = first->next_page_token});
   EXPECT_THAT(names(second), ElementsAre("annette", "anno"));
@@ -294,7 +296,7 @@ TEST(Accounts, ListByGlobInPages) {
   EXPECT_EQ(world.read().accounts(me, std::string(65, 'a'), {}).error().field, "pattern");
 }
 
-TEST(Accounts, AnnouncedAddresses) {
+TEST(Accounts, LaterAnnouncementReplacesANodesAddresses) {
   World world;
   AnnounceNode node{.node = base::NodeId(3),
                     .incarnation = base::Incarnation(~std::uint64_t{0}),

@@ -1,5 +1,5 @@
-// The budget of a send and of each query (docs/state-machine.md): what SQLite really ran, not what was
-// planned.
+// Tests that sends and queries cost no more than docs/state-machine.md states. The tests trace the statements
+// that SQLite executes, and inspect their query plans.
 #include <gmock/gmock.h>
 #include <sqlite3.h>
 
@@ -22,6 +22,7 @@ using testing::StatementListener;
 using testing::User;
 using testing::World;
 
+// Runs EXPLAIN on statements, through a separate read-only connection.
 class Explained {
  public:
   explicit Explained(const std::string& path) {
@@ -31,9 +32,10 @@ class Explained {
   Explained& operator=(const Explained&) = delete;
   ~Explained() { sqlite3_close(db_); }
 
-  // Instructions of the program of a statement that write a B-tree.
+  // Returns how many instructions in the statement's bytecode write to a B-tree.
   int writes(const std::string& sql) {
-    constexpr int kIsNoop = 0x40;  // only there for a hook: the table has no rowid
+    // OPFLAG_ISNOOP: the instruction only calls the preupdate hook of a WITHOUT ROWID table.
+    constexpr int kIsNoop = 0x40;
     const auto opcodes = column("EXPLAIN " + sql, 1);
     const auto flags = column("EXPLAIN " + sql, 6);
     int count = 0;
@@ -78,7 +80,7 @@ int writes_of(World& world, const std::vector<std::string>& statements) {
   return writes;
 }
 
-TEST(Budget, ASendWritesThreeBTrees) {
+TEST(SqlCost, SendWritesThreeBTrees) {
   StatementListener listener;
   World world;
   const User ada = world.create("ada");
@@ -98,7 +100,7 @@ TEST(Budget, ASendWritesThreeBTrees) {
   EXPECT_EQ(writes_of_send(ada, ada), 3 + 2) << "the first: conversation and member, too";
 }
 
-TEST(Budget, ASendToARoomRunsTheStatementsOfADirectOne) {
+TEST(SqlCost, RoomSendRunsTheSameStatementsAsADirectSend) {
   StatementListener listener;
   World world;
   const User ada = world.create("ada");
@@ -118,7 +120,7 @@ TEST(Budget, ASendToARoomRunsTheStatementsOfADirectOne) {
             statements_of([&] { return world.try_send(ada, "x1"); }));
 }
 
-TEST(Budget, SendsAreDecidedFromMemoryAndWrittenTogether) {
+TEST(SqlCost, SendsReadNoRowsAndAreInsertedInBatches) {
   StatementListener listener;
   World world;
   const User ada = world.create("ada");
@@ -133,7 +135,7 @@ TEST(Budget, SendsAreDecidedFromMemoryAndWrittenTogether) {
   EXPECT_EQ(listener.statements.size(), 1 + 2 * 512 / 32) << "BEGIN; messages and results";
 }
 
-TEST(Budget, ARenewalMovesOneRowAndOneTooSoonWritesNothing) {
+TEST(SqlCost, RenewalMovesOneRowAndEarlyRenewalWritesNothing) {
   StatementListener listener;
   World world;
   const User ada = world.create("ada");
@@ -148,7 +150,7 @@ TEST(Budget, ARenewalMovesOneRowAndOneTooSoonWritesNothing) {
   EXPECT_EQ(writes_of(world, listener.statements), 2 * 3) << "row and two indexes, out and in";
 }
 
-// What somebody asks, with all that a query may need.
+// The calling user and the other arguments that the queries in kQueries need.
 struct Asker {
   User user;
   std::string peer;
@@ -164,7 +166,7 @@ struct Query {
 constexpr std::int32_t kPageSize = 5;
 const PageRequest kPage{.page_size = kPageSize};
 
-// Every query that a Reader has.
+// The Reader queries for accounts, sessions, direct messages, replays and nodes.
 const std::vector<Query> kQueries = {
     {"inbox",
      [](Reader& reader, const Asker& asker) {
@@ -213,7 +215,8 @@ const std::vector<Query> kQueries = {
      }},
 };
 
-// The statements in the text of a source file: string literals, with those that follow them directly.
+// Adds the SQL statements in the C++ source `text` to `statements`. A statement is a string literal that
+// starts with an SQL verb, joined with the literals that directly follow it.
 void add_statements(const std::string& text, std::set<std::string>& statements) {
   for (const char* verb : {"\"SELECT ", "\"INSERT ", "\"UPDATE ", "\"DELETE "}) {
     for (std::size_t at = text.find(verb); at != std::string::npos; at = text.find(verb, at)) {
@@ -229,8 +232,8 @@ void add_statements(const std::string& text, std::set<std::string>& statements) 
   }
 }
 
-// Of all of src but the making of the tables, the search index, which is no state, and the simulator, which
-// compares whole states.
+// Returns the SQL statements of all files in src, with three exceptions: the schema, the search index (which
+// is not part of the state), and the simulator (which reads whole states to compare them).
 std::set<std::string> statements_in_the_source() {
   std::set<std::string> statements;
   for (const auto& file : std::filesystem::recursive_directory_iterator(PARLEY_SOURCES)) {
@@ -316,7 +319,8 @@ void live_through_format_4(World& world, const User& admin, const User& member, 
   world.sweep_all();
 }
 
-// Everything that people, nodes and time do to a state, and every query; small limits, so that each is met.
+// Applies enough kinds of commands to execute every SQL statement that kQueries does not. The harness must
+// have small limits, so that the statements that enforce the limits run too.
 Asker live_through_everything(World& world) {
   const User ada = world.create("ada");
   User bob = world.create("bob");
@@ -337,7 +341,7 @@ Asker live_through_everything(World& world) {
                                    .checked = bob.version,
                                    .new_password_hash = "new"});
   bob.version = bob.version.next();
-  for (int i = 0; i < 25; ++i) {  // the oldest go
+  for (int i = 0; i < 25; ++i) {  // Exceeds the session limit, which ends the oldest sessions.
     (void)world.log_in(bob);
   }
   (void)world.apply(LogOut{.request = world.key(), .authority = bob.authority()});
@@ -347,7 +351,7 @@ Asker live_through_everything(World& world) {
                                  .peer_address = "a:1",
                                  .client_address = "a:2",
                                  .http_address = "a:3"});
-  // Two who talked are gone: so is their conversation.
+  // Deleting both accounts of a direct conversation deletes the conversation.
   (void)world.send(eve, zoe);
   (void)world.send(zoe, eve);
   (void)world.erase_account(eve);
@@ -364,7 +368,8 @@ Asker live_through_everything(World& world) {
       .user = ada, .peer = "bob", .since = Position(world.position().value() - 1), .request = world.key()};
 }
 
-// Statements that read a B-tree from its beginning, or sort. Any other that does is a scan.
+// The statements whose query plan may contain SCAN, each with a note on why it reads only a few rows. SCAN in
+// the plan of any other statement fails the test.
 const std::map<std::string, const char*> kFromTheBeginning = {
     {"SELECT account, told_all, after_peer FROM deletion ORDER BY account LIMIT 1", "the next one"},
     {"SELECT position, length(details) FROM event ORDER BY position LIMIT 1", "the oldest"},
@@ -389,9 +394,10 @@ const std::map<std::string, const char*> kFromTheBeginning = {
 };
 constexpr const char* kSortsTheRowsOfOneRequest = "ORDER BY owner = ?2 DESC, owner LIMIT 1";
 
-// Taken from the source, so that none can be forgotten: each is run here, and its plan looked at.
-TEST(Budget, EveryStatementIsRunAndFindsItsRowsByAnIndex) {
-  // Those of RowsBehind are put together, and look for no row.
+// The statements are extracted from the source code, so that a new statement cannot be overlooked. The test
+// checks that its workload executes each statement, and then inspects each query plan.
+TEST(SqlCost, EveryStatementIsCoveredAndUsesAnIndex) {
+  // InsertBuffer builds its statements at run time, and they search for no rows.
   const auto is_behind = [](const std::string& sql) { return sql.starts_with("INSERT OR FAIL"); };
   std::set<std::string> written = statements_in_the_source();
   std::erase_if(written, is_behind);
@@ -415,14 +421,14 @@ TEST(Budget, EveryStatementIsRunAndFindsItsRowsByAnIndex) {
   std::erase_if(run, is_behind);
   std::erase_if(run, [](const std::string& sql) {
     return sql.contains("shard") || sql.contains(" progress") || sql.contains(" deleted_account") ||
-           sql.contains("sqlite_master") || sql.ends_with(';');  // the index, and the making of tables
+           sql.contains("sqlite_master") || sql.ends_with(';');  // The search index and the schema.
   });
   EXPECT_THAT(run, ::testing::ContainerEq(written));
   Explained explained(world.path());
   for (const std::string& sql : written) {
     const std::string plan = explained.plan(sql);
     if (sql.contains(" link ")) {
-      continue;  // 200 rows at most
+      continue;  // The link table has at most 200 rows, so scanning it is acceptable.
     }
     EXPECT_EQ(plan.contains("SCAN"), kFromTheBeginning.contains(sql)) << sql << "\n" << plan;
     EXPECT_EQ(plan.contains("TEMP B-TREE"), sql.ends_with(kSortsTheRowsOfOneRequest)) << sql << "\n" << plan;
@@ -432,8 +438,8 @@ TEST(Budget, EveryStatementIsRunAndFindsItsRowsByAnIndex) {
   }
 }
 
-// Whatever plans say.
-TEST(Budget, NoQueryScansATable) {
+// Checks SQLite's run-time counter of scanned rows, independently of the query plans.
+TEST(SqlCost, NoQueryScansATable) {
   StatementListener listener;
   World world;
   const User ada = world.create("ada");
@@ -455,8 +461,9 @@ TEST(Budget, NoQueryScansATable) {
 
 using Cost = std::map<std::string, std::int64_t>;
 
-// What ada pays for five messages from each of `peers`, while each conversation also holds `noise` messages
-// that she sent, that she deleted, and that she has read, and others write to each other.
+// Returns the number of SQLite instructions that each query costs for an account with five unread messages
+// from each of `peers` accounts. Each conversation also holds `noise` messages of each of three kinds: sent,
+// read, and deleted by that account. The peers also send `noise` messages to each other.
 Cost cost_of(std::size_t peers, std::size_t noise) {
   StatementListener listener;
   World world;
@@ -492,13 +499,13 @@ Cost cost_of(std::size_t peers, std::size_t noise) {
   return cost;
 }
 
-TEST(Budget, QueriesStepConversationsAndPageAndNothingElse) {
+TEST(SqlCost, QueryCostDependsOnlyOnConversationCountAndPageSize) {
   const Cost small = cost_of(4, 1);
   const Cost noisy = cost_of(4, 40);
   for (const Query& query : kQueries) {
     EXPECT_EQ(noisy.at(query.name), small.at(query.name)) << query.name;
   }
-  // Instructions for each seek: 20 are generous.
+  // One B-tree seek takes well under 20 instructions.
   const Cost wide = cost_of(24, 1);
   constexpr std::int64_t kPerSeek = 20;
   constexpr std::int64_t kMorePeers = 20;
@@ -511,7 +518,7 @@ TEST(Budget, QueriesStepConversationsAndPageAndNothingElse) {
   }
 }
 
-TEST(Budget, ANameListLooksAtNoMoreThanItsShare) {
+TEST(SqlCost, ListAccountsScansALimitedNumberOfNamesPerPage) {
   World world;
   for (int i = 0; i < 10'050; ++i) {
     (void)world.create("x" + std::to_string(i));

@@ -1,5 +1,8 @@
-// A cluster of one for tests of the state machine: it gives out positions, stamps, tokens and request ids,
-// and keeps what was applied, as a log does. Owned by: a test. Its thread.
+// ChatHarness drives one real state machine in a temporary folder, in place of a cluster. It assigns
+// positions, timestamps, session hashes and request ids. It also keeps every entry in an in-memory log, so
+// that a test can simulate a crash and replay the log, or apply an entry a second time.
+//
+// Used only on the test's thread.
 #pragma once
 
 #include <gtest/gtest.h>
@@ -18,7 +21,7 @@
 
 namespace parley::chat::testing {
 
-// A folder of its own that goes with the value.
+// Creates a temporary folder, and deletes it with its contents on destruction.
 class TempFolder {
  public:
   TempFolder();
@@ -31,12 +34,13 @@ class TempFolder {
   std::string path_;
 };
 
-// An entry of the log.
+// One entry of the in-memory log.
 struct Entry {
   Stamp stamp;
-  std::string command;  // empty: none of chat's
+  std::string command;  // The encoded command. Empty for an entry without one, such as the bootstrap entry.
 };
 
+// An account together with one of its sessions.
 struct User {
   AccountId id;
   std::string name;
@@ -45,11 +49,12 @@ struct User {
   [[nodiscard]] Authority authority() const { return {.account = id, .session = session}; }
 };
 
-// Every row of every table as text, in order; `without` leaves tables out.
+// Returns all rows of the SQLite database at `path` as sorted text, omitting the `excluded_tables`.
 [[nodiscard]] std::string dump(const std::string& path, const std::vector<std::string>& without = {});
 
 class World {
  public:
+  // Opens an empty state and applies the bootstrap entry. `vfs` names a SQLite VFS; empty means the default.
   explicit World(FormatLimits limits = {}, std::string vfs = {});
 
   [[nodiscard]] StateMachine& machine() { return *machine_; }
@@ -57,27 +62,32 @@ class World {
   [[nodiscard]] const FormatLimits& limits() const { return limits_; }
   [[nodiscard]] std::string path() const { return options_.path; }
   [[nodiscard]] const std::vector<Entry>& log() const { return log_; }
-  // Of each entry of the log, when it was applied first.
+  // The result of each log entry, as returned when the entry was first applied.
   [[nodiscard]] const std::vector<CommandResult>& results() const { return results_; }
   [[nodiscard]] Position position() const { return Position(log_.size()); }
 
-  // Opens the state anew, as after a crash: what was not committed is gone.
+  // Closes and reopens the state, as after a crash. Uncommitted changes are lost.
   void crash_and_open();
-  // Applies again what the log has beyond the state.
+  // Applies the log entries that the state is missing, and expects the same results as the first time.
   void replay();
 
+  // The timestamp that the following commands get. Tests modify it to advance the clocks.
   [[nodiscard]] Stamp& stamp() { return stamp_; }
-  [[nodiscard]] RequestKey key();  // a new request_id, its digest still to be filled
+  [[nodiscard]] RequestKey key();  // A new request id. apply() fills in the content digest.
   [[nodiscard]] SessionHash new_session();
+  // Returns a new request id whose embedded time is `unix_ms`.
   [[nodiscard]] base::RequestId id_at(std::int64_t unix_ms);
 
-  // Fills in the digest, appends and applies. The events are kept in `events`.
+  // Fills in the command's content digest, appends the command to the log and applies it. Its events are
+  // appended to `events`. Aborts if the state machine returns an error.
   CommandResult apply(const Command& command);
-  // The same bytes again, as a forwarding node does.
+  // Appends and applies a copy of the command at position `entry`, as when a forwarded write is resent.
   CommandResult apply_again(std::size_t entry);
+  // Like apply(), but returns an error of the state machine instead of aborting.
   StateResult<Applied> try_apply(const Command& command);
 
-  // A command of this user's, from its fields behind request and authority.
+  // Applies a command of type `Kind` as `user`. `fields` are the command's fields after the request key and
+  // the principal.
   template <class Kind>
   CommandResult act(const User& user, auto... fields) {
     return apply(Kind{key(), user.authority(), std::move(fields)...});
@@ -86,25 +96,27 @@ class World {
     return act<SendMessage>(user, "", AccountId(), body, room, reply_to);
   }
 
-  // Shorthands; each demands success.
+  // Shorthands for common commands. create_account() and send() expect success. The others return the result
+  // for the test to check.
   User create(const std::string& name);
   MessageId send(const User& from, const User& to, const std::string& body = "hello");
   CommandResult try_send(const User& from, const std::string& to, const std::string& body = "hello");
   CommandResult mark(const User& reader, const std::vector<MessageId>& ids);
   CommandResult erase(const User& user, const std::vector<MessageId>& ids);
   CommandResult erase_account(const User& user);
+  // Gives `user` a new session hash and applies a LogIn command for it.
   CommandResult log_in(User& user);
-  // Sweeps until nothing is left; how many that took.
+  // Applies Sweep commands until no clean-up work is left, and returns how many were needed.
   std::size_t sweep_all();
 
-  // dump of everything applied.
+  // Commits, and returns dump() of the state.
   [[nodiscard]] std::string dumped(const std::vector<std::string>& without = {});
-  // A reader in a new snapshot of everything applied.
+  // Commits, and returns the reader in a new read snapshot. Any earlier snapshot of the reader ends.
   [[nodiscard]] Reader& read();
   [[nodiscard]] std::vector<MessageId> ids(const User& user, MessageQuery query = {});
   [[nodiscard]] std::vector<Message> messages(const User& user, MessageQuery query = {});
 
-  std::vector<SharedEvent> events;  // of everything applied so far
+  std::vector<SharedEvent> events;  // The events of all commands applied so far.
 
  private:
   void open();
@@ -120,6 +132,7 @@ class World {
   std::unique_ptr<StateMachine> machine_;
 };
 
+// Returns a query for the direct conversation with the account named `peer`.
 [[nodiscard]] MessageQuery with(const std::string& peer);
 
 }  // namespace parley::chat::testing

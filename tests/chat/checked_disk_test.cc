@@ -1,4 +1,5 @@
-// Flipped bits in a state are errors, and what was written by others is not taken for one (docs/testing.md).
+// Tests ChecksumVfs. A flipped bit in the state must cause an error, but a valid write by another program
+// must not be mistaken for damage. See scenario F8 of tests/scenarios.md.
 #include "chat/checked_disk.h"
 
 #include <SQLiteCpp/Database.h>
@@ -29,7 +30,7 @@ class CheckedState : public ::testing::Test {
   }
   void open() {
     machine_.reset();
-    options_.disk = std::make_shared<CheckedDisk>(options_.vfs);  // as a new process has it
+    options_.disk = std::make_shared<CheckedDisk>(options_.vfs);  // A new VFS, as after a process restart.
     auto opened = StateMachine::open(options_);
     ASSERT_TRUE(opened.has_value()) << opened.error().what;
     machine_ = *std::move(opened);
@@ -41,7 +42,7 @@ class CheckedState : public ::testing::Test {
       ASSERT_TRUE(machine_->checkpoint_if_due());
     }
   }
-  // More than one block of checksums.
+  // Grows the database until its checksums occupy more than one block of the checksum file.
   void fill() const {
     SQLite::Database database(options_.path, SQLite::OPEN_READWRITE, 0, options_.disk->vfs());
     database.exec("CREATE TABLE filler (bytes BLOB)");
@@ -50,7 +51,7 @@ class CheckedState : public ::testing::Test {
         "INSERT INTO filler SELECT randomblob(3000) FROM n");
     database.exec("PRAGMA wal_checkpoint(PASSIVE)");
   }
-  // Of every page of the database but the first, which says what it is.
+  // Flips one bit in every page of the database except the first, which holds the file header.
   void flip_bits() const {
     std::fstream file(options_.path, std::ios::in | std::ios::out | std::ios::binary);
     const auto size = static_cast<std::streamoff>(std::filesystem::file_size(options_.path));
@@ -71,7 +72,7 @@ class CheckedState : public ::testing::Test {
   std::unique_ptr<StateMachine> machine_;
 };
 
-TEST_F(CheckedState, AFlippedBitIsAnErrorForWhoeverReadsIt) {
+TEST_F(CheckedState, FlippedBitFailsTheReadAndMarksTheStateDamaged) {
   apply(3);
   EXPECT_TRUE(can_read_all());
   flip_bits();
@@ -80,17 +81,17 @@ TEST_F(CheckedState, AFlippedBitIsAnErrorForWhoeverReadsIt) {
   EXPECT_TRUE(machine_->is_damaged()) << "and who writes hears of it";
 }
 
-TEST_F(CheckedState, ItIsFoundAfterARestartToo) {
-  apply(10);  // most pages are no longer in the WAL
+TEST_F(CheckedState, DetectsFlippedBitAfterRestart) {
+  apply(10);  // Afterwards, most pages are only in the database file and no longer in SQLite's WAL.
   machine_.reset();
   flip_bits();
   open();
   EXPECT_FALSE(can_read_all());
 }
 
-TEST_F(CheckedState, WhatTheWalHasIsNotLookedForInTheDatabase) {
+TEST_F(CheckedState, CheckpointByAnotherProcessWhileClosedIsNotDamage) {
   apply(10);
-  // Another process gets as far with a checkpoint as it can, and says nothing to anybody.
+  // Another process checkpoints as much as it can, without updating the checksums.
   machine_.reset();
   SQLite::Database(options_.path, SQLite::OPEN_READWRITE).exec("PRAGMA wal_checkpoint(PASSIVE)");
   open();
@@ -99,8 +100,8 @@ TEST_F(CheckedState, WhatTheWalHasIsNotLookedForInTheDatabase) {
   EXPECT_TRUE(can_read_all());
 }
 
-// It knows no checksums, nor where the hash is as of.
-TEST_F(CheckedState, WhatAnOlderReleaseWroteIsNoDamage) {
+// An older release updates neither the checksums nor the position that the state hash refers to.
+TEST_F(CheckedState, WritesByAnOlderReleaseAreNotDamage) {
   apply(10);
   machine_.reset();
   {
@@ -117,7 +118,7 @@ TEST_F(CheckedState, WhatAnOlderReleaseWroteIsNoDamage) {
   EXPECT_FALSE(can_read_all()) << "from then on it is checked again";
 }
 
-TEST_F(CheckedState, AnOlderCopyIsNoDamage) {
+TEST_F(CheckedState, RestoredOlderCopyIsNotDamage) {
   apply(5);
   machine_.reset();
   const std::string copy = folder_.path() + "/copy";
@@ -135,21 +136,22 @@ TEST_F(CheckedState, AnOlderCopyIsNoDamage) {
   EXPECT_TRUE(can_read_all());
 }
 
-// A state of many blocks of checksums, of which the next life writes a few.
-TEST_F(CheckedState, WhatWasRefusedOnceDoesNotComeBack) {
+// The state has several blocks of checksums, and the next process run rewrites only some of them. The
+// outdated checksums in the other blocks must not be trusted after a further restart.
+TEST_F(CheckedState, DiscardedChecksumsAreNotReloadedAfterRestart) {
   fill();
   machine_.reset();
-  {  // SQLite's own tool brings the WAL into the database, and deletes it
+  {  // Like the sqlite3 shell, this connection checkpoints and deletes SQLite's WAL when it closes.
     SQLite::Database tool(options_.path, SQLite::OPEN_READWRITE);
     tool.exec("UPDATE filler SET bytes = randomblob(3000)");
   }
   open();
-  apply(10);  // what it writes now goes beside what is refused
+  apply(10);  // Writes new checksums into the file that held the discarded ones.
   open();
   EXPECT_TRUE(can_read_all());
 }
 
-TEST_F(CheckedState, AnotherProcessMayEmptyTheWal) {
+TEST_F(CheckedState, CheckpointByAnotherProcessWhileOpenIsNotDamage) {
   SQLite::Database tool(options_.path, SQLite::OPEN_READWRITE);
   for (const char* const how : {"PRAGMA wal_checkpoint(PASSIVE)", "PRAGMA wal_checkpoint(RESTART)"}) {
     for (int i = 0; i < 10; ++i) {
@@ -161,9 +163,10 @@ TEST_F(CheckedState, AnotherProcessMayEmptyTheWal) {
   }
 }
 
-// After a failed sync the kernel may let go of what was written. A reader keeps SQLite's notes of the WAL
-// alive, by which that is in the file.
-TEST_F(CheckedState, WhatAFailedSyncLostIsWrittenAgain) {
+// After a failed sync, the kernel may drop the pages that a checkpoint wrote. An open reader keeps SQLite's
+// WAL index alive, and that index still counts the pages as checkpointed. The test simulates the loss by
+// restoring the file's earlier contents.
+TEST_F(CheckedState, RewritesPagesThatAFailedSyncLost) {
   const auto read_file = [this] {
     std::ifstream file(options_.path, std::ios::binary);
     return std::string(std::istreambuf_iterator<char>(file), {});
@@ -172,7 +175,7 @@ TEST_F(CheckedState, WhatAFailedSyncLostIsWrittenAgain) {
   ASSERT_TRUE(reader.has_value() && (*reader)->begin().has_value());
   (*reader)->end();
   const std::string before = read_file();
-  do {  // until the WAL has nothing more to bring there
+  do {  // Repeat until a checkpoint has copied all of SQLite's WAL into the database.
     ASSERT_TRUE(machine_->apply_nothing(machine_->applied().next()));
     ASSERT_TRUE(machine_->commit());
   } while (!machine_->checkpoint_if_due().value());
@@ -191,7 +194,7 @@ TEST_F(CheckedState, WhatAFailedSyncLostIsWrittenAgain) {
             static_cast<std::int64_t>(applied.value()));
 }
 
-TEST_F(CheckedState, ItWorksWithoutAPlaceForChecksums) {
+TEST_F(CheckedState, WorksWhenTheChecksumFileCannotBeCreated) {
   std::filesystem::remove(options_.path + "-sums");
   std::filesystem::create_directory(options_.path + "-sums");
   apply(10);

@@ -1,4 +1,5 @@
-// Rollbacks, crashes, failing disks (rules 3 and 7; docs/testing.md, J3, J19, E, F).
+// Tests how the state machine handles rollbacks, crashes, checkpoints and failing disks. See rules 3 and 7 in
+// docs/protocol.md, and scenarios J3, J19, E and F in tests/scenarios.md.
 #include <fcntl.h>
 #include <gmock/gmock.h>
 #include <sys/stat.h>
@@ -24,7 +25,8 @@ using testing::World;
 
 constexpr const char* kVfs = "parley-fault";
 
-// J3: a failed COMMIT. No id twice; the same rows as without the failure.
+// J3: makes a COMMIT fail with the SQLite error `code`, and replays the log. No id may be assigned twice, and
+// the rows must equal those of a state that had no failure.
 void fail_commit_and_recover(int code, bool open_anew) {
   FaultVfs vfs(kVfs);
   World world({}, kVfs);
@@ -58,13 +60,17 @@ void fail_commit_and_recover(int code, bool open_anew) {
   EXPECT_EQ(world.dumped(), twin.dumped());
 }
 
-TEST(Durability, J3_FailedCommitDiskFull) { fail_commit_and_recover(SQLITE_FULL, false); }
-TEST(Durability, J3_FailedCommitDiskFullOpenedAnew) { fail_commit_and_recover(SQLITE_FULL, true); }
-TEST(Durability, J3_FailedCommitIoError) { fail_commit_and_recover(SQLITE_IOERR_WRITE, false); }
-TEST(Durability, J3_FailedCommitIoErrorOpenedAnew) { fail_commit_and_recover(SQLITE_IOERR_WRITE, true); }
+TEST(Durability, J3_RecoversFromCommitOnFullDisk) { fail_commit_and_recover(SQLITE_FULL, false); }
+TEST(Durability, J3_RecoversFromCommitOnFullDiskAfterReopening) {
+  fail_commit_and_recover(SQLITE_FULL, true);
+}
+TEST(Durability, J3_RecoversFromCommitWithIoError) { fail_commit_and_recover(SQLITE_IOERR_WRITE, false); }
+TEST(Durability, J3_RecoversFromCommitWithIoErrorAfterReopening) {
+  fail_commit_and_recover(SQLITE_IOERR_WRITE, true);
+}
 
-// A disk that fails at any write, again and again, never changes what comes out in the end.
-TEST(Durability, J3_AFailureAtEveryWrite) {
+// Each run fails at a different write. The final state must always equal that of a run without failures.
+TEST(Durability, J3_ReachesTheSameStateWhicheverWriteFails) {
   World twin;
   Script script(twin, 42);
   for (int i = 0; i < 120; ++i) {
@@ -81,7 +87,7 @@ TEST(Durability, J3_AFailureAtEveryWrite) {
       ASSERT_LT(++attempts, 10'000U);
       const Position next = world.machine().applied().next();
       bool good = true;
-      if (next == Position(1)) {  // the founding entry was not committed yet
+      if (next == Position(1)) {  // The rollback also undid the bootstrap entry.
         good = world.machine()
                    .apply_founding(next,
                                    base::ClusterId{{1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16}},
@@ -105,7 +111,7 @@ TEST(Durability, J3_AFailureAtEveryWrite) {
   EXPECT_GT(failures, 10U) << "the fault fired";
 }
 
-TEST(Durability, AFailedSyncEndsTheUseOfTheObject) {
+TEST(Durability, FailedSyncMakesTheStateMachineUnusable) {
   FaultVfs vfs(kVfs);
   World world({}, kVfs);
   const User ada = world.create("ada");
@@ -125,7 +131,7 @@ TEST(Durability, AFailedSyncEndsTheUseOfTheObject) {
   EXPECT_FALSE((*machine)->commit().has_value());
 }
 
-TEST(Durability, CheckpointsAdvanceOnlyWhenAllIsInTheFile) {
+TEST(Durability, CheckpointPositionAdvancesOnlyAfterACompleteCheckpoint) {
   World world;
   StateOptions options = world.options();
   options.path += ".own";
@@ -138,7 +144,7 @@ TEST(Durability, CheckpointsAdvanceOnlyWhenAllIsInTheFile) {
   ASSERT_TRUE(machine.commit().has_value());
   EXPECT_EQ(machine.checkpoint_if_due(), StateResult<bool>(true));
   EXPECT_EQ(machine.checkpointed(), Position(1));
-  // A reader's snapshot holds it back.
+  // An open read snapshot prevents a complete checkpoint.
   const auto reader = Reader::open(options);
   ASSERT_TRUE(machine.apply_nothing(Position(2)).has_value());
   ASSERT_TRUE(machine.commit().has_value());
@@ -154,7 +160,7 @@ TEST(Durability, CheckpointsAdvanceOnlyWhenAllIsInTheFile) {
   EXPECT_EQ(machine.checkpointed(), Position(4));
 }
 
-TEST(Durability, TheWalDoesNotGrowForEver) {
+TEST(Durability, SqliteWalStaysBoundedDespiteReaders) {
   World world;
   StateOptions options = world.options();
   options.path += ".own";
@@ -188,8 +194,9 @@ Applied announce(StateMachine& machine, std::uint64_t position) {
   return applied ? *std::move(applied) : Applied();
 }
 
-// Transactions go on while another thread moves what was committed, and the WAL begins anew all the same.
-TEST(Durability, ALongCheckpointRunsBesideTheEntries) {
+// Transactions continue while another thread checkpoints the committed pages. SQLite's WAL must still be
+// restarted regularly, so that it stays bounded.
+TEST(Durability, BackgroundCheckpointRunsWhileEntriesAreApplied) {
   World world;
   StateOptions options = world.options();
   options.path += ".own";
@@ -218,7 +225,7 @@ TEST(Durability, ALongCheckpointRunsBesideTheEntries) {
   EXPECT_LT(largest, 8 * options.checkpoint_wal_size_bytes);
 }
 
-TEST(Durability, AFailedSyncBesideEndsTheUseOfTheObject) {
+TEST(Durability, FailedSyncInBackgroundCheckpointMakesTheStateMachineUnusable) {
   FaultVfs vfs(kVfs);
   World world({}, kVfs);
   StateOptions options = world.options();
@@ -244,8 +251,9 @@ TEST(Durability, AFailedSyncBesideEndsTheUseOfTheObject) {
   EXPECT_FALSE(machine.apply_nothing(Position(position + 1)).has_value());
 }
 
-// Commits at random, crashes at random, opened again and again: the same rows as a twin that never stopped.
-TEST(Durability, CrashesAtRandomPointsAndEqualTwins) {
+// The state commits and crashes at random points. It must end with the same rows as a twin that never
+// crashed.
+TEST(Durability, ReachesTheSameStateDespiteRandomCrashes) {
   for (const std::uint64_t seed : {1U, 2U, 3U, 4U, 5U}) {
     World twin;
     Script script(twin, seed);
@@ -278,7 +286,7 @@ TEST(Durability, CrashesAtRandomPointsAndEqualTwins) {
   }
 }
 
-TEST(Durability, FoundingIsRemembered) {
+TEST(Durability, ClusterIdAndTokenKeySurviveARestart) {
   World world;
   const auto key = world.machine().token_key();
   ASSERT_TRUE(key.has_value());
@@ -290,7 +298,7 @@ TEST(Durability, FoundingIsRemembered) {
   EXPECT_EQ(world.read().cluster_id(), *world.machine().cluster_id());
 }
 
-TEST(Durability, NothingIsReadableByOthers) {
+TEST(Durability, StateFilesAreAccessibleOnlyToTheirOwner) {
   World world;
   (void)world.create("ada");
   (void)world.read();
@@ -301,7 +309,7 @@ TEST(Durability, NothingIsReadableByOthers) {
   }
 }
 
-TEST(Durability, ANewerFormatIsRefused) {
+TEST(Durability, RefusesToOpenAStateOfANewerFormat) {
   World world;
   ASSERT_TRUE(world.machine().commit().has_value());
   const StateOptions options{.path = world.path() + ".newer"};
@@ -315,7 +323,7 @@ TEST(Durability, ANewerFormatIsRefused) {
   EXPECT_TRUE(Reader::open(options).error().is_newer_format);
 }
 
-TEST(Durability, AnotherFileIsDamage) {
+TEST(Durability, ReportsAForeignFileAsDamaged) {
   World world;
   const StateOptions garbage{.path = world.path() + ".garbage"};
   std::ofstream(garbage.path) << std::string(8'192, 'x');
@@ -328,7 +336,7 @@ TEST(Durability, AnotherFileIsDamage) {
   EXPECT_FALSE(Reader::open({.path = world.path() + ".nothing"}).has_value());
 }
 
-TEST(Durability, ACommandOfANewerFormatIsAnErrorOfThisNode) {
+TEST(Durability, UndecodableCommandStopsApplyingInsteadOfBeingSkipped) {
   World world;
   const auto applied = world.machine().apply(Position(2), {}, "\xff\xff");
   ASSERT_FALSE(applied.has_value());
@@ -336,14 +344,15 @@ TEST(Durability, ACommandOfANewerFormatIsAnErrorOfThisNode) {
   EXPECT_EQ(world.machine().applied(), Position(1)) << "it is not left out";
 }
 
-// The second bit of a page: SQLite notices, and it is no result.
-TEST(Durability, DamageIsAnErrorOfThisNode) {
+// Overwrites the start of the pages after the first one. SQLite detects the damage, and the state machine
+// must return it as an error, never as a command's result (rule 3).
+TEST(Durability, DamagedPagesCauseAnErrorInsteadOfACommandResult) {
   World world;
   for (int i = 0; i < 50; ++i) {
     (void)world.create("user" + std::to_string(i));
   }
   ASSERT_TRUE(world.machine().commit().has_value());
-  world.crash_and_open();  // checkpoints everything into the file
+  world.crash_and_open();  // Opening checkpoints all pages into the database file.
   {
     std::fstream file(world.path(), std::ios::in | std::ios::out | std::ios::binary);
     for (int page = 1; page < 30; ++page) {

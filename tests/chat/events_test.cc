@@ -1,4 +1,4 @@
-// Events: what apply gives to watchers and what a replay gives, which must be the same.
+// Tests the events that applying a command emits, and that a replay from the state returns the same events.
 #include <gmock/gmock.h>
 
 #include <algorithm>
@@ -43,7 +43,7 @@ std::vector<Event> replay(World& world, Position after, std::size_t rows_at_once
   return out;
 }
 
-TEST(Events, SentReadDeletedGone) {
+TEST(Events, SendReadAndDeletionEventsHaveTheRightAudiences) {
   World world;
   const User ada = world.create("ada");
   const User bob = world.create("bob");
@@ -61,7 +61,7 @@ TEST(Events, SentReadDeletedGone) {
   EXPECT_EQ(std::get<MessageSent>(events[0].what).message, one.message);
   EXPECT_EQ(events[0].author, ada.id);
   EXPECT_EQ(events[0].request_id, one.message.request_id);
-  // One read, three different contents, disjoint audiences.
+  // One MarkRead emits three events with disjoint audiences: one for the reader and one for each sender.
   for (std::size_t i = 2; i <= 4; ++i) {
     EXPECT_EQ(events[i].position, read_at);
     EXPECT_EQ(std::get<MessagesRead>(events[i].what).reader_name, "bob");
@@ -77,7 +77,7 @@ TEST(Events, SentReadDeletedGone) {
   EXPECT_EQ(std::get<AccountGone>(events[6].what), (AccountGone{.account = bob.id, .name = "bob"}));
 }
 
-TEST(Events, WhatChangesNothingTellsNothing) {
+TEST(Events, CommandThatChangesNothingEmitsNoEvent) {
   World world;
   const User ada = world.create("ada");
   const User bob = world.create("bob");
@@ -90,7 +90,7 @@ TEST(Events, WhatChangesNothingTellsNothing) {
   EXPECT_TRUE(world.events.empty());
 }
 
-TEST(Events, AReplayIsWhatWasPushed) {
+TEST(Events, ReplayEqualsTheLiveEvents) {
   World world;
   std::vector<User> users;
   for (const char* name : {"ada", "bob", "eve"}) {
@@ -112,7 +112,7 @@ TEST(Events, AReplayIsWhatWasPushed) {
                            [&](const Event& event) { return event.position > Position(after); });
       ASSERT_EQ(replayed.size(), expected.size());
       for (std::size_t i = 0; i < expected.size(); ++i) {
-        // A replay tells what is known by now: whether a message was read since.
+        // A replayed message carries its current read flag, which may have changed since the live event.
         if (auto* sent = std::get_if<MessageSent>(&replayed[i].what)) {
           sent->message.read = std::get<MessageSent>(expected[i].what).message.read;
         }
@@ -122,7 +122,7 @@ TEST(Events, AReplayIsWhatWasPushed) {
   }
 }
 
-TEST(Events, OfOneAccountAtMostOneForAPosition) {
+TEST(Events, AccountGetsAtMostOneEventPerPosition) {
   World world;
   const User ada = world.create("ada");
   const User bob = world.create("bob");
@@ -141,8 +141,8 @@ TEST(Events, OfOneAccountAtMostOneForAPosition) {
   EXPECT_EQ(world.read().events_after(ada.id, Position(0), 2)->value().size(), 2U);
 }
 
-// The two ways to replay agree for every account.
-TEST(Events, OneAccountsReplayIsItsPartOfEverybodys) {
+// Compares events_after(), which replays for one account, with events_between(), which replays for all.
+TEST(Events, AccountReplayEqualsTheFilteredReplayForAllAccounts) {
   World world;
   Script script(world, 7);
   for (int i = 0; i < 300; ++i) {
@@ -173,7 +173,7 @@ TEST(Events, OneAccountsReplayIsItsPartOfEverybodys) {
   }
 }
 
-TEST(Events, OnlyWhoStillSeesAMessage) {
+TEST(Events, ReplayIncludesAMessageOnlyForAccountsThatStillSeeIt) {
   World world;
   const User ada = world.create("ada");
   const User bob = world.create("bob");
@@ -190,7 +190,7 @@ TEST(Events, OnlyWhoStillSeesAMessage) {
   EXPECT_THAT(second->audience, ElementsAre(ada.id));
 }
 
-TEST(Events, HorizonByRows) {
+TEST(Events, ReplayIsLimitedByTheNumberOfStoredEvents) {
   World world(FormatLimits{.max_events = 3});
   const User ada = world.create("ada");
   std::vector<Position> marks;
@@ -206,7 +206,7 @@ TEST(Events, HorizonByRows) {
   EXPECT_TRUE(world.read().events_between(marks[1], world.position(), 100)->has_value());
 }
 
-TEST(Events, HorizonByBytesAndByDistance) {
+TEST(Events, ReplayIsLimitedByStoredBytesAndByPositions) {
   World by_bytes(FormatLimits{.max_events_bytes = 40});
   const User ada = by_bytes.create("ada");
   for (int i = 0; i < 5; ++i) {
@@ -221,7 +221,7 @@ TEST(Events, HorizonByBytesAndByDistance) {
   EXPECT_EQ(by_distance.read().oldest_replayable()->value(), by_distance.position().value() - 4);
 }
 
-TEST(Events, AheadOfTheSnapshotIsNotTooOld) {
+TEST(Events, ReplayFromBeyondTheSnapshotIsEmptyRatherThanTooOld) {
   World world;
   (void)world.create("ada");
   const auto replay = world.read().events_between(Position(100), Position(200), 10);

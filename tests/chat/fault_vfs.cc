@@ -6,7 +6,8 @@
 
 namespace parley::chat::testing {
 
-// SQLite gives szOsFile bytes to each file: ours first, the real one behind.
+// SQLite allocates szOsFile bytes for each open file. This struct comes first in that memory, and the wrapped
+// VFS's file object follows it.
 struct FaultVfs::File {
   sqlite3_file base;
   FaultVfs* owner;
@@ -109,7 +110,7 @@ FaultVfs::FaultVfs(std::string name) : name_(std::move(name)), real_(sqlite3_vfs
   methods_.xShmLock = Methods::shm_lock;
   methods_.xShmBarrier = Methods::shm_barrier;
   methods_.xShmUnmap = Methods::shm_unmap;
-  vfs_ = *real_;  // what is not ours is the real one's, but for whom it is told about
+  vfs_ = *real_;  // Methods that are not overridden below stay those of the wrapped VFS.
   vfs_.pNext = nullptr;
   vfs_.szOsFile = static_cast<int>(sizeof(File)) + real_->szOsFile;
   vfs_.zName = name_.c_str();

@@ -1,5 +1,5 @@
-// FaultVfs: SQLite's own disk access, which fails when a test says so. Owned by: a test; outlives every
-// connection that was opened through it. Its thread.
+// FaultVfs is a SQLite VFS that wraps the default VFS and makes writes or syncs fail on demand. It must
+// outlive every connection that was opened through it. Not thread-safe.
 #pragma once
 
 #include <sqlite3.h>
@@ -18,9 +18,11 @@ class FaultVfs {
   ~FaultVfs();
   [[nodiscard]] const std::string& name() const { return name_; }
 
-  // After so many more writes all fail with this SQLite code, until heal(). Negative: never.
+  // Lets the next `writes` writes succeed. All later writes fail with the SQLite error `code` until heal() is
+  // called. A negative count disables the failures.
   void fail_writes_after(std::int64_t writes, int code);
-  // Only files opened from now on whose path ends like this fail; the others' writes do not count.
+  // Restricts write failures to files whose path ends with `path_suffix`. Writes to other files are not
+  // counted. This affects only files that are opened after the call.
   void fail_only(std::string path_end) { path_end_ = std::move(path_end); }
   void fail_syncs(bool fail) { syncs_fail_ = fail; }
   void heal();

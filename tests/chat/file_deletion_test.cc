@@ -1,4 +1,5 @@
-// State format 4: which files are deleted, what remains of a deleted file, and who learns of the deletion.
+// Tests the deletion of files in state format 4: which files are deleted, what remains of a deleted file, and
+// which accounts receive events about the deletion.
 #include <gmock/gmock.h>
 
 #include <string>
@@ -84,7 +85,7 @@ TEST_F(FileDeletion, DeletedAndDisabledAccountsLoseTheirUnsentFiles) {
   EXPECT_EQ(world_.read().file_space({})->cluster_used_bytes, 2 * base::kMinChargedBytes);
 }
 
-TEST_F(FileDeletion, AccountsThatLeftBeforeTheUpgradeLoseTheirUnsentFiles) {
+TEST_F(FileDeletion, UpgradeDeletesUnsentFilesOfAlreadyDeletedOrDisabledAccounts) {
   for (const testing::User& user : {ann_, bob_, cy_}) {
     reserve(user, "reserved", 1);
   }
@@ -108,7 +109,7 @@ TEST_F(FileDeletion, AnUploadWithoutProgressExpiresSoon) {
   store_chunk(ann_, slow, 1, base::kChunkBytes);
   wait_ms(1);
   EXPECT_EQ(files_of(ann_), (std::vector{slow, complete, of_format_3}));
-  store_chunk(ann_, slow, 1, base::kChunkBytes);  // repeating a chunk is no progress
+  store_chunk(ann_, slow, 1, base::kChunkBytes);  // Repeating a chunk does not count as progress.
   wait_ms(kStalledUploadLifetime_ms - 1);
   EXPECT_EQ(files_of(ann_), (std::vector{complete, of_format_3}));
 }
@@ -140,7 +141,7 @@ TEST_F(FileDeletion, AnAdminDeletesOneFileTheUnsentFilesOrAllFiles) {
   EXPECT_EQ(body_of(message), "(file deleted), (file deleted)");
 }
 
-TEST_F(FileDeletion, TheNameLeavesBodiesEarlierTextsAndSearch) {
+TEST_F(FileDeletion, RemovesTheFileNameFromBodiesEditHistoryAndSearch) {
   const FileId file = upload(ann_, "layoffs.xlsx");
   const FileId other = upload(ann_, "menu, wine.pdf");
   const MessageId alone = send(ann_, {file});

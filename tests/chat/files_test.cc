@@ -1,4 +1,4 @@
-// What the state knows of files: chunks, space, who may read them, when they go.
+// Tests the state machine's records of files: chunks, quotas, read permissions and expiry.
 #include <gmock/gmock.h>
 
 #include "chat/folding.h"
@@ -23,6 +23,7 @@ class Files : public ::testing::Test {
     return world_.apply(NoteChunk{ann_.authority(), file, ChunkNumber(number), size_bytes, hash, is_stored})
         .verdict;
   }
+  // Records the chunk's hash and then marks the chunk as stored. Each step is repeated, as by a retry.
   void write(FileId file, std::uint32_t number, std::uint32_t size_bytes = base::kChunkBytes) {
     for (const bool is_stored : {false, true, false, true}) {
       ASSERT_EQ(note(file, number, size_bytes, is_stored), Verdict::done);
@@ -57,7 +58,7 @@ class Files : public ::testing::Test {
   testing::User bob_ = world_.create("bob");
 };
 
-TEST_F(Files, OnlyWhatIsStoredWholeIsSent) {
+TEST_F(Files, FileCanBeSentOnlyAfterAllChunksAreStored) {
   const FileId file = id_of(create(2 * base::kChunkBytes + 1, 7));
   EXPECT_EQ(note(file, 3, 1, true), Verdict::no_such_chunk);
   EXPECT_EQ(note(file, 3, 2, false), Verdict::no_such_chunk);
@@ -79,7 +80,7 @@ TEST_F(Files, OnlyWhatIsStoredWholeIsSent) {
   EXPECT_TRUE(reads(bob_, file) && !reads(admin_, file));
 }
 
-TEST_F(Files, OneGoesAWhileAfterItsLastUse) {
+TEST_F(Files, FileExpiresSomeTimeAfterItsLastUse) {
   const FileId file = upload();
   const FileId unsent = upload();
   const MessageId first = send(ann_, bob_, {file}).message.id;
@@ -98,7 +99,7 @@ TEST_F(Files, OneGoesAWhileAfterItsLastUse) {
   EXPECT_EQ(world_.read().file_space(ann_.id)->cluster_used_bytes, 0U);
 }
 
-TEST_F(Files, SpaceIsTakenAndFreedAtOnceAndRowsGoInSteps) {
+TEST_F(Files, QuotaIsChargedAndFreedAtOnceWhileRowsAreSweptInSteps) {
   constexpr std::uint64_t kLarge = 600 * base::kChunkBytes;
   EXPECT_EQ(create(25'000'001).verdict, Verdict::file_too_large);
   EXPECT_EQ(limit(ann_, {}), Verdict::not_admin);
@@ -120,7 +121,7 @@ TEST_F(Files, SpaceIsTakenAndFreedAtOnceAndRowsGoInSteps) {
   EXPECT_EQ(world_.read().file_space(ann_.id)->account_used_bytes, kLarge);
 }
 
-TEST_F(Files, APictureIsSeenWithWhatItIsOf) {
+TEST_F(Files, PictureIsVisibleToThoseWhoSeeItsProfileOrRoom) {
   const FileId face = upload();
   const FileId sign = upload();
   const RoomId room(world_.act<CreateRoom>(ann_, FoldedName{"r", "r"}, "", true).position.value());
@@ -139,7 +140,7 @@ TEST_F(Files, APictureIsSeenWithWhatItIsOf) {
   EXPECT_EQ(blobs(), 0U);
 }
 
-TEST(FileNames, AreNoPathsAndOneLine) {
+TEST(FileNames, StripPathsAndReplaceControlCharacters) {
   EXPECT_EQ(check_file_name("C:\\Users\\ann/ Übersicht 1.pdf\r\n"), "Übersicht 1.pdf");
   EXPECT_EQ(check_file_name("a\r\nb\x1b.txt"), "a__b_.txt");
   for (const std::string& wrong : std::vector<std::string>{"", " ", "..", "a/", std::string(256, 'x')}) {

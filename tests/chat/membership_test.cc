@@ -1,5 +1,5 @@
-// State format 4: a chat keeps an admin, a room keeps an owner, and nobody can use up another person's
-// limits.
+// Tests the membership rules of state format 4: the chat keeps an admin, each room keeps an owner, and no
+// user can use up another user's limits.
 #include <gmock/gmock.h>
 
 #include <algorithm>
@@ -34,7 +34,7 @@ class Membership : public ::testing::Test {
     }
     return room;
   }
-  // As the operator.
+  // Changes the account's status as the operator, who needs no principal, and runs the resulting sweeps.
   Verdict set_standing(const testing::User& user, Standing standing) {
     const Verdict verdict = world_.apply(SetStanding{world_.key(), {}, {}, {user.name}, standing}).verdict;
     world_.sweep_all();
@@ -75,7 +75,7 @@ TEST_F(Membership, TheLastAdminStaysWhileOtherAccountsExist) {
   EXPECT_EQ(world_.read().standing(next.id), Standing::admin);
 }
 
-TEST_F(Membership, TheLongestStandingEnabledMemberSucceedsADisabledOwner) {
+TEST_F(Membership, EarliestEnabledMemberSucceedsADisabledOwner) {
   const RoomId frozen_before = create_team(bob_, {cy_});
   set_standing(bob_, Standing::disabled);
   EXPECT_FALSE(is_owner(cy_, frozen_before));
@@ -93,7 +93,7 @@ TEST_F(Membership, TheLongestStandingEnabledMemberSucceedsADisabledOwner) {
   EXPECT_EQ(change(cy_, rooms[0], MemberChange::make_member, cy_), Verdict::last_owner);
 }
 
-TEST_F(Membership, ARoomOfDisabledMembersGoesToTheFirstWhoReturnsOrJoins) {
+TEST_F(Membership, FirstMemberToBeEnabledOrToJoinOwnsARoomOfDisabledMembers) {
   world_.apply(RaiseFormat{});
   const RoomId closed = create_team(ann_, {bob_});
   const RoomId open = create_room(ann_, false);
@@ -108,7 +108,7 @@ TEST_F(Membership, ARoomOfDisabledMembersGoesToTheFirstWhoReturnsOrJoins) {
   EXPECT_EQ(world_.act<JoinOrLeave>(cy_, archived, true).verdict, Verdict::not_admin);
 }
 
-TEST_F(Membership, OneMemberCanAddAPersonOnlyToSoManyUnreadRooms) {
+TEST_F(Membership, LimitsTheUnreadRoomsThatOneMemberCanAddAUserTo) {
   world_.apply(RaiseFormat{});
   std::vector<RoomId> rooms;
   rooms.reserve(kMaxPendingAdditions);
@@ -127,9 +127,9 @@ TEST_F(Membership, OneMemberCanAddAPersonOnlyToSoManyUnreadRooms) {
   EXPECT_EQ(add_to_new_room(ann_), Verdict::too_many_additions);
 }
 
-TEST_F(Membership, ManyMembersTogetherCannotFillAPersonsRooms) {
+TEST_F(Membership, OtherMembersCannotUseUpAUsersRoomLimit) {
   for (std::size_t i = 0; i < kMaxRoomsWhenAdded; ++i) {
-    create_team(ann_, {bob_});  // format 3 does not limit this
+    create_team(ann_, {bob_});  // Format 3 does not limit these additions.
   }
   world_.apply(RaiseFormat{});
   EXPECT_EQ(change(cy_, create_room(cy_), MemberChange::add, bob_), Verdict::too_many_additions);
@@ -156,7 +156,7 @@ TEST_F(Membership, OnlyVisiblePinsCountUpToATotalLimit) {
   EXPECT_EQ(say_and_pin(bob_, room), Verdict::too_many_hidden_pins);
 }
 
-TEST_F(Membership, APinnedDirectMessageCountsOnlyForThoseWhoStillHaveIt) {
+TEST_F(Membership, PinnedDirectMessageCountsOnlyForUsersWhoHaveNotDeletedIt) {
   world_.apply(RaiseFormat{});
   for (std::size_t i = 0; i < base::kMaxPins; ++i) {
     pin(ann_, world_.send(ann_, bob_));
@@ -167,7 +167,7 @@ TEST_F(Membership, APinnedDirectMessageCountsOnlyForThoseWhoStillHaveIt) {
   EXPECT_EQ(pin(bob_, message), Verdict::done);
 }
 
-TEST(MembershipBudget, JoiningAndLeavingCostTheSameInALargeRoom) {
+TEST(MembershipCost, JoiningAndLeavingCostTheSameInALargeRoom) {
   testing::StatementListener listener;
   testing::World world;
   const testing::User owner = world.create("owner");
@@ -191,8 +191,9 @@ TEST(MembershipBudget, JoiningAndLeavingCostTheSameInALargeRoom) {
   EXPECT_EQ(world.events.back()->room->size(), 301U);
 }
 
-// Random commands, with the upgrade and crashes among them. Whatever the order, the sweeps must restore the
-// invariants of format 4.
+// Applies random commands, with crashes and the upgrade to format 4 among them. In any order, the sweeps must
+// restore two invariants: a room with active members has an active owner, and deleted or disabled accounts
+// reserve no space for files.
 class RandomMembership : public Membership, public ::testing::WithParamInterface<std::uint64_t> {
  protected:
   std::size_t pick(std::size_t below) { return random_() % below; }
@@ -257,7 +258,7 @@ class RandomMembership : public Membership, public ::testing::WithParamInterface
   std::vector<RoomId> rooms_ = {create_room(ann_, false), create_room(ann_, false), create_room(bob_, false)};
 };
 
-TEST_P(RandomMembership, KeepsOwnersAndFreesSpace) {
+TEST_P(RandomMembership, SweepsAppointOwnersAndReleaseReservedSpace) {
   for (std::size_t steps = pick(200); steps > 0; --steps) {
     step();
   }

@@ -1,4 +1,5 @@
-// Sending, listing, marking, deleting (docs/api.md; docs/testing.md, J15, J21).
+// Tests sending, listing, marking and deleting direct messages in the state machine. See docs/api.md, and
+// scenarios J15 and J21 in tests/scenarios.md.
 #include <gmock/gmock.h>
 
 #include "base/limits.h"
@@ -33,7 +34,7 @@ struct Messages : ::testing::Test {
   User eve = world.create("eve");
 };
 
-TEST_F(Messages, SendAndList) {
+TEST_F(Messages, SentMessagesAppearInInboxAndConversation) {
   const auto sent = world.try_send(ada, "bob", "hi bob");
   EXPECT_EQ(sent.verdict, Verdict::done);
   EXPECT_EQ(sent.message.id.value(), world.position().value());
@@ -57,7 +58,7 @@ TEST_F(Messages, SendAndList) {
   EXPECT_EQ(world.messages(ada, with("bob"))[0].request_id, sent.message.request_id);
 }
 
-TEST_F(Messages, UnknownRecipient) {
+TEST_F(Messages, RejectsUnknownRecipient) {
   const auto result = world.try_send(ada, "nobody");
   EXPECT_EQ(result.verdict, Verdict::no_such_recipient);
   const auto error = to_error(result);
@@ -67,7 +68,7 @@ TEST_F(Messages, UnknownRecipient) {
   EXPECT_EQ(error.outcome, base::Outcome::refused);
 }
 
-TEST_F(Messages, OnlyItsPartiesSeeAConversation) {
+TEST_F(Messages, OnlyParticipantsCanAccessAConversation) {
   const auto sent = world.try_send(ada, "bob");
   EXPECT_EQ(world.read().messages(eve.id, {.conversation = sent.message.conversation}).error(),
             conversation_not_found());
@@ -84,7 +85,7 @@ TEST_F(Messages, OnlyItsPartiesSeeAConversation) {
             both_peer_and_conversation());
 }
 
-TEST_F(Messages, MarkReadShowsToBoth) {
+TEST_F(Messages, ReadMarkIsVisibleToSenderAndRecipient) {
   const MessageId one = world.send(ada, bob);
   const MessageId two = world.send(ada, bob);
   const MessageId other = world.send(bob, ada);
@@ -99,7 +100,7 @@ TEST_F(Messages, MarkReadShowsToBoth) {
   EXPECT_THAT(world.mark(bob, {one}).message_ids, ElementsAre(one)) << "again: it applies, nothing changes";
 }
 
-TEST_F(Messages, ToOneselfIsBornRead) {
+TEST_F(Messages, MessageToSelfIsAlreadyRead) {
   const MessageId note = world.send(ada, ada, "note");
   EXPECT_THAT(world.ids(ada), ElementsAre(note));
   EXPECT_THAT(world.ids(ada, with("ada")), ElementsAre(note));
@@ -112,7 +113,7 @@ TEST_F(Messages, ToOneselfIsBornRead) {
   EXPECT_THAT(world.read().conversations(ada.id, {})->items, IsEmpty());
 }
 
-TEST_F(Messages, DeletingRemovesFromOnesOwnView) {
+TEST_F(Messages, DeletionHidesAMessageOnlyFromTheCaller) {
   const MessageId one = world.send(ada, bob);
   const MessageId two = world.send(ada, bob);
   EXPECT_THAT(world.erase(bob, {one}).message_ids, ElementsAre(one));
@@ -129,7 +130,7 @@ TEST_F(Messages, DeletingRemovesFromOnesOwnView) {
   EXPECT_EQ(world.dumped().find("hello"), std::string::npos) << "the last viewer takes the row";
 }
 
-TEST_F(Messages, PagesWhileMessagesComeAndGo) {
+TEST_F(Messages, PagingContinuesWhileMessagesAreSentAndDeleted) {
   std::vector<MessageId> sent;
   for (int i = 0; i < 7; ++i) {
     sent.push_back(world.send(i % 2 == 0 ? ada : eve, bob));
@@ -168,7 +169,7 @@ TEST_F(Messages, PageTokensAreBoundToAccountQueryAndCluster) {
   EXPECT_EQ(world.read().messages(bob.id, {.page = {.page_token = "garbage"}}).error(), bad_page_token());
   EXPECT_EQ(world.read().messages(bob.id, {.page = {.page_token = std::string(4'000, 'A')}}).error(),
             bad_page_token());
-  // J15: a cluster of its own, the same seed and the same history.
+  // J15: another cluster refuses the page token, even if it has the same seed and the same log.
   StateOptions options{.path = world.path() + ".other"};
   const auto other = StateMachine::open(options);
   ASSERT_TRUE((*other)->apply_founding(Position(1), base::ClusterId{{9}}, std::string(32, 's')).has_value());
@@ -200,7 +201,7 @@ TEST_F(Messages, PageEndsAtOneMebibyte) {
   EXPECT_EQ(page->items.size() + rest->items.size(), 70U);
 }
 
-TEST_F(Messages, ConversationsNewestFirst) {
+TEST_F(Messages, ListsConversationsNewestFirst) {
   (void)world.send(ada, bob, "one");
   (void)world.send(eve, ada, "two");
   (void)world.send(ada, ada, "three");
@@ -210,7 +211,8 @@ TEST_F(Messages, ConversationsNewestFirst) {
   EXPECT_EQ(first->items[0].last_message.body, "three");
   EXPECT_EQ(first->items[1].peer_name, "eve");
   EXPECT_EQ(first->items[1].unread_count, 1U);
-  // Somebody writes in one that was not shown yet: it keeps its place, and shows the new line.
+  // A new message arrives in a conversation that has not been listed yet. The conversation keeps its place in
+  // the order, but shows the new message.
   (void)world.send(bob, ada, "four");
   const auto second =
       world.read().conversations(ada.id, {.page_size = 2, .page_token = first->next_page_token});
@@ -220,7 +222,7 @@ TEST_F(Messages, ConversationsNewestFirst) {
   EXPECT_EQ(second->next_page_token, "");
 }
 
-TEST_F(Messages, UnreadCountsInPages) {
+TEST_F(Messages, ListsUnreadCountsInPages) {
   (void)world.send(bob, ada);
   (void)world.send(eve, ada);
   (void)world.send(eve, ada);
@@ -234,12 +236,12 @@ TEST_F(Messages, UnreadCountsInPages) {
   EXPECT_EQ(second->page.next_page_token, "");
 }
 
-TEST_F(Messages, DeletedAccountHidesAtOnce) {
+TEST_F(Messages, MessagesToADeletedAccountAreHiddenBeforeTheSweep) {
   const MessageId to_bob = world.send(ada, bob, "to bob");
   const MessageId from_bob = world.send(bob, ada, "from bob");
   const auto conversation = world.messages(ada, with("bob"))[0].conversation;
   (void)world.erase_account(bob);
-  // Not swept yet.
+  // The loop checks the same views twice: before the sweep and after it.
   EXPECT_TRUE(world.machine().has_sweep_work());
   for (int i = 0; i < 2; ++i) {
     EXPECT_THAT(world.ids(ada), ElementsAre(from_bob));
@@ -260,7 +262,7 @@ TEST_F(Messages, DeletedAccountHidesAtOnce) {
   EXPECT_EQ(world.dumped().find("from bob"), std::string::npos);
 }
 
-TEST_F(Messages, J21_ReplyToAnAccountWhoseNameWasRegisteredAgain) {
+TEST_F(Messages, J21_RejectsReplyToAnAccountWhoseNameWasReused) {
   const auto sent = world.try_send(bob, "ada");
   (void)world.erase_account(bob);
   const User other = world.create("bob");
@@ -282,7 +284,7 @@ TEST_F(Messages, J21_ReplyToAnAccountWhoseNameWasRegisteredAgain) {
   EXPECT_NE(meant.message.conversation, sent.message.conversation);
 }
 
-TEST_F(Messages, PageOfAPeerWhoseNameWasRegisteredAgain) {
+TEST_F(Messages, RejectsPageTokenForAPeerWhoseNameWasReused) {
   (void)world.send(bob, ada);
   (void)world.send(bob, ada);
   const auto token =

@@ -1,4 +1,5 @@
-// Seeded histories against a model that is nothing but lists: every view of every account must agree.
+// Runs random workloads of direct messages against both the state machine and a simple in-memory model. Every
+// account must see the same messages and conversations in both.
 #include <gmock/gmock.h>
 
 #include <algorithm>
@@ -26,10 +27,11 @@ struct ModelMessage {
   bool hidden_from_recipient = false;
 };
 
-// What docs/api.md says about messages, said once more as simply as can be.
+// The rules that docs/api.md gives for direct messages, implemented as simply as possible.
 class Model {
  public:
-  // Follows one entry, given what the state machine answered.
+  // Updates the model for a command that created or deleted an account or sent a message. Refused commands
+  // and retries are ignored.
   void follow(const Command& command, const CommandResult& result) {
     if (result.verdict != Verdict::done || result.is_retry) {
       return;
@@ -133,7 +135,7 @@ class Model {
   std::vector<ModelMessage> messages_;
 };
 
-// What the model does not know.
+// Clears the fields that the model does not track.
 std::vector<Message> comparable(std::vector<Message> messages) {
   for (Message& message : messages) {
     message.conversation = {};
@@ -235,7 +237,7 @@ void run(std::uint64_t seed) {
   }
 }
 
-TEST(ModelCheck, SeededHistories) {
+TEST(ModelCheck, DirectMessagesMatchTheModel) {
   for (std::uint64_t seed = 1; seed <= 12; ++seed) {
     run(seed);
   }

@@ -1,4 +1,5 @@
-// Exactly once by request_id (docs/protocol.md, rules 4 and 5; docs/testing.md, J5, J16).
+// Tests that the state machine executes each request id exactly once. See rules 4 and 5 in docs/protocol.md,
+// and scenarios J5 and J16 in tests/scenarios.md.
 #include <gmock/gmock.h>
 
 #include "base/limits.h"
@@ -11,7 +12,8 @@ namespace {
 using testing::User;
 using testing::World;
 
-// A retry answers as the first did, and changes nothing.
+// Applies the command at position `entry` again. Expects the result `first`, no new events and no changed
+// rows.
 void expect_retry(World& world, std::size_t entry, const CommandResult& first) {
   const std::string before = world.dumped({"state"});
   const std::size_t events = world.events.size();
@@ -32,7 +34,7 @@ struct Retry : ::testing::Test {
   User bob = world.create("bob");
 };
 
-TEST_F(Retry, EachCommandOnce) {
+TEST_F(Retry, RepeatedCommandReturnsItsFirstResult) {
   std::vector<std::pair<std::size_t, CommandResult>> firsts;
   const auto keep = [&](const CommandResult& result) {
     firsts.emplace_back(world.position().value(), result);
@@ -62,7 +64,7 @@ TEST_F(Retry, EachCommandOnce) {
     SCOPED_TRACE("entry " + std::to_string(entry));
     expect_retry(world, entry, first);
   }
-  // And once more after the state was opened anew and everything was swept.
+  // The results must also survive a sweep and a restart.
   (void)world.sweep_all();
   ASSERT_TRUE(world.machine().commit().has_value());
   world.crash_and_open();
@@ -72,7 +74,7 @@ TEST_F(Retry, EachCommandOnce) {
   }
 }
 
-TEST_F(Retry, J5_SendWhoseRecipientWasDeletedSince) {
+TEST_F(Retry, J5_RetriedSendReturnsFirstResultAfterRecipientIsDeleted) {
   const auto first = world.try_send(ada, "bob", "hello bob");
   const std::size_t entry = world.position().value();
   (void)world.erase_account(bob);
@@ -83,12 +85,12 @@ TEST_F(Retry, J5_SendWhoseRecipientWasDeletedSince) {
   EXPECT_EQ(again.position, first.position);
 }
 
-// Rule 5: with a token that is no longer good, the node looks before it refuses.
-TEST_F(Retry, J5_LookUpWithAnEndedSession) {
+// Rule 5: before a node refuses a write with an invalid token, it looks for a stored result.
+TEST_F(Retry, J5_FindsStoredResultAfterTheSessionEnded) {
   LogOut log_out{.request = world.key(), .authority = ada.authority()};
   const auto first = world.apply(log_out);
   log_out.request.content_digest = content_digest(log_out);
-  log_out.authority.account = {};  // the token is unknown: nobody knows whose it was
+  log_out.authority.account = {};  // The session has ended, so a node cannot determine its account.
   const auto found = world.read().remembered(log_out);
   ASSERT_TRUE(found.has_value() && found->has_value());
   EXPECT_EQ((*found)->position, first.position);
@@ -97,14 +99,14 @@ TEST_F(Retry, J5_LookUpWithAnEndedSession) {
   EXPECT_FALSE(world.read().remembered(log_out)->has_value()) << "somebody else's";
 }
 
-TEST_F(Retry, J5_LookUpWhereThePasswordFails) {
+TEST_F(Retry, J5_FindsStoredResultAfterThePasswordBecameInvalid) {
   ChangePassword change{.request = world.key(),
                         .authority = ada.authority(),
                         .checked = PasswordVersion(1),
                         .new_password_hash = "n"};
   const auto changed = world.apply(change);
   change.request.content_digest = content_digest(change);
-  change.checked = {};  // the old password does not fit any more
+  change.checked = {};  // The old password no longer verifies.
   EXPECT_EQ(world.read().remembered(change)->value().position, changed.position);
   DeleteAccount erase{.request = world.key(), .authority = ada.authority(), .checked = PasswordVersion(2)};
   const auto erased = world.apply(erase);
@@ -115,11 +117,12 @@ TEST_F(Retry, J5_LookUpWhereThePasswordFails) {
   EXPECT_EQ(world.read().remembered(erase)->value().verdict, Verdict::request_id_reused);
 }
 
-TEST_F(Retry, CreateAccountOfAnotherAttempt) {
+TEST_F(Retry, SecondCreateAccountAttemptOpensNoSessionAndKeepsThePassword) {
   CreateAccount create{
       .request = world.key(), .name = "new", .password_hash = "first", .session = world.new_session()};
   const auto first = world.apply(create);
-  // Another attempt: another salt, another token. The node checks the password.
+  // A second attempt has a different salt and token, so the state machine cannot compare the passwords. It
+  // returns created_by_earlier_attempt, and the service then verifies the password.
   create.password_hash = "second";
   create.session = world.new_session();
   const auto again = world.apply(create);
@@ -128,7 +131,8 @@ TEST_F(Retry, CreateAccountOfAnotherAttempt) {
   EXPECT_EQ(again.position, first.position);
   EXPECT_FALSE(world.read().session(create.session)->has_value());
   EXPECT_EQ(world.read().credentials("new")->value().password_hash, "first");
-  // Where the password does not fit: INVALID_ARGUMENT, nothing told about the first.
+  // If the password does not match, the client gets this error, which reveals nothing about the first
+  // attempt.
   const auto error = to_error(again);
   EXPECT_EQ(error.code, base::Code::invalid_argument);
   EXPECT_TRUE(error.position.is_none());
@@ -136,7 +140,7 @@ TEST_F(Retry, CreateAccountOfAnotherAttempt) {
   EXPECT_EQ(world.read().remembered(create)->value().verdict, Verdict::created_before);
 }
 
-TEST_F(Retry, SameIdOtherContent) {
+TEST_F(Retry, RejectsRequestIdReusedWithOtherContent) {
   SendMessage send{.request = world.key(), .authority = ada.authority(), .recipient = "bob", .body = "one"};
   EXPECT_EQ(world.apply(send).verdict, Verdict::done);
   send.body = "two";
@@ -144,13 +148,13 @@ TEST_F(Retry, SameIdOtherContent) {
   EXPECT_EQ(other.verdict, Verdict::request_id_reused);
   EXPECT_EQ(to_error(other), request_id_reused());
   EXPECT_EQ(world.ids(bob).size(), 1U);
-  // Another account has ids of its own.
+  // Request ids are scoped to an account, so another account may use the same id.
   SendMessage by_bob{
       .request = {.id = send.request.id}, .authority = bob.authority(), .recipient = "ada", .body = "three"};
   EXPECT_EQ(world.apply(by_bob).verdict, Verdict::done);
 }
 
-TEST_F(Retry, AuthorityIsNotRemembered) {
+TEST_F(Retry, AuthenticationFailureIsNotStored) {
   const SessionHash old = ada.session;
   SendMessage send{.request = world.key(),
                    .authority = {.account = ada.id, .session = world.new_session()},
@@ -163,7 +167,7 @@ TEST_F(Retry, AuthorityIsNotRemembered) {
   EXPECT_EQ(world.apply(send).verdict, Verdict::done);
 }
 
-TEST_F(Retry, ARetryWithAnotherSessionOfTheAccount) {
+TEST_F(Retry, RetryFromAnotherSessionOfTheAccountReturnsFirstResult) {
   SendMessage send{.request = world.key(), .authority = ada.authority(), .recipient = "bob", .body = "one"};
   const auto first = world.apply(send);
   (void)world.log_in(ada);
@@ -173,7 +177,7 @@ TEST_F(Retry, ARetryWithAnotherSessionOfTheAccount) {
   EXPECT_EQ(world.ids(bob).size(), 1U);
 }
 
-TEST_F(Retry, IdsAhead) {
+TEST_F(Retry, RejectsRequestIdTooFarInTheFuture) {
   const std::int64_t wall_ms = world.stamp().wall_unix_ms;
   const auto send_at = [&](std::int64_t unix_ms) {
     return world.apply(SendMessage{.request = {.id = world.id_at(unix_ms)},
@@ -192,7 +196,7 @@ TEST_F(Retry, IdsAhead) {
   EXPECT_EQ(send_at(1).verdict, Verdict::done) << "nothing was forgotten yet, so an old id is new";
 }
 
-TEST_F(Retry, J16_AForgottenIdIsNeverExecutedAgain) {
+TEST_F(Retry, J16_ForgottenRequestIdIsNeverExecutedAgain) {
   const auto first = world.try_send(ada, "bob");
   const std::size_t entry = world.position().value();
   world.stamp().cluster_time_ms += base::kResultLifetime_ms - 1;
@@ -212,8 +216,8 @@ TEST_F(Retry, J16_AForgottenIdIsNeverExecutedAgain) {
   EXPECT_EQ(world.ids(bob).size(), 1U);
 }
 
-// A leader's clock that jumps a year ahead and is put right again.
-TEST_F(Retry, J16_AClockAYearAhead) {
+// The leader's wall clock jumps a year ahead and is then corrected.
+TEST_F(Retry, J16_ClientsRecoverAfterLeaderClockWasAYearAhead) {
   constexpr std::int64_t kYear_ms = 365LL * 24 * 3600 * 1000;
   const std::int64_t wall_ms = world.stamp().wall_unix_ms;
   world.stamp().wall_unix_ms = wall_ms + kYear_ms;
@@ -221,7 +225,8 @@ TEST_F(Retry, J16_AClockAYearAhead) {
   world.stamp().wall_unix_ms = wall_ms;
   EXPECT_EQ(world.try_send(ada, "bob").verdict, Verdict::done) << "honest clients go on";
   EXPECT_TRUE(world.read().session(ada.session)->has_value());
-  // A day of quiet: all is forgotten, the id of next year too.
+  // After an idle day, all stored results are forgotten, including the one whose id is a year ahead. Ids with
+  // the correct time are now below the highest forgotten id.
   world.stamp().cluster_time_ms += base::kResultLifetime_ms;
   (void)world.apply(Tick{});
   (void)world.sweep_all();
@@ -238,7 +243,7 @@ TEST_F(Retry, J16_AClockAYearAhead) {
   EXPECT_TRUE(world.read().session(ada.session)->has_value()) << "no session expired early";
 }
 
-TEST_F(Retry, J16_AClockTwoDaysBack) {
+TEST_F(Retry, J16_LeaderClockTwoDaysBehindAffectsNoExpiry) {
   world.stamp().wall_unix_ms -= 2LL * 24 * 3600 * 1000;
   EXPECT_EQ(world.try_send(ada, "bob").verdict, Verdict::done);
   EXPECT_TRUE(world.read().session(ada.session)->has_value());
@@ -246,7 +251,7 @@ TEST_F(Retry, J16_AClockTwoDaysBack) {
             world.stamp().cluster_time_ms + base::kResultLifetime_ms);
 }
 
-TEST(RetryLimit, BeyondTheLimitTheLowestGo) {
+TEST(RetryLimit, ForgetsTheLowestRequestIdsBeyondTheLimit) {
   World world(FormatLimits{.max_results = 10, .forget_at_once = 2});
   const User ada = world.create("ada");
   const User bob = world.create("bob");

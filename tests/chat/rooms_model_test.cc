@@ -1,4 +1,6 @@
-// Seeded life in rooms against a model of lists: what is allowed, who is told, what each one sees and counts.
+// Runs random room commands against both the state machine and a simple in-memory model. Both must agree on
+// which commands are allowed, which accounts receive each event, and what each account can list, search and
+// count.
 #include <gmock/gmock.h>
 
 #include <map>
@@ -49,7 +51,7 @@ class RoomLife {
     for (const testing::User& user : users_) {
       std::ranges::for_each(rooms_, [&](const Place& room) { compare(user, room); });
       compare_found(user);
-      std::vector<Position> wanted;  // of the rooms that it has not left since
+      std::vector<Position> wanted;  // A replay covers only the user's current memberships.
       for (const Place& room : rooms_) {
         if (room.seats.contains(user.id)) {
           std::ranges::copy(room.seats.at(user.id).told, std::back_inserter(wanted));
@@ -70,7 +72,7 @@ class RoomLife {
     MessageId id;
     AccountId sender;
     AccountId mentioned;
-    std::string body;  // empty: retracted
+    std::string body;  // Empty if the message was retracted.
     FileId file;
     Reactions reactions;
     bool is_pinned = false;
@@ -78,9 +80,9 @@ class RoomLife {
     bool operator==(const Said&) const = default;
   };
   struct Chair {
-    MessageId since;
+    MessageId since;  // The position at which the account joined.
     MessageId read;
-    std::vector<Position> told;
+    std::vector<Position> told;  // The positions of the message events sent to this member.
   };
   struct Place {
     RoomId id;
@@ -92,6 +94,7 @@ class RoomLife {
     [[nodiscard]] bool shows(const Said& one, AccountId to) const {
       return seats.contains(to) && (!hides_past || one.id > seats.at(to).since);
     }
+    // In this workload, the owner is always the member that joined first.
     [[nodiscard]] bool is_owner(AccountId account) const {
       return !seats.empty() && std::ranges::min_element(seats, {}, [](const auto& seat) {
                                  return seat.second.since;
@@ -101,7 +104,8 @@ class RoomLife {
 
   std::size_t pick(std::size_t below) { return random_() % below; }
   [[nodiscard]] MessageId now() const { return MessageId(decided_at_.value()); }
-  // Each is asked twice, as after a lost reply.
+  // Checks that the command succeeded exactly if `is_allowed`, and returns `is_allowed`. Also applies the
+  // command again, as after a lost response, and expects the same result.
   bool expect(const CommandResult& result, bool is_allowed) {
     decided_at_ = result.position;
     EXPECT_EQ(result.verdict == Verdict::done, is_allowed) << "at " << decided_at_.value();
@@ -110,6 +114,7 @@ class RoomLife {
     EXPECT_EQ(again, result);
     return is_allowed;
   }
+  // Records an event about `message` for each member that can see the message.
   void tell(Place& room, const Said& about) {
     for (auto& [account, chair] : room.seats) {
       if (room.shows(about, account)) {
@@ -228,7 +233,8 @@ class RoomLife {
     }
   }
 
-  // Of those that the user sees and that are not retracted, newest first.
+  // Returns, newest first, the ids of the messages that the user can see, that are not retracted, and that
+  // satisfy `is_wanted`.
   std::vector<MessageId> said_to(const testing::User& user, auto is_wanted) const {
     std::vector<MessageId> ids;
     for (const Place& room : rooms_) {
@@ -322,7 +328,7 @@ class RoomLife {
   bool has_format_4_ = false;
 };
 
-TEST(ModelCheck, SeededLifeInRooms) {
+TEST(ModelCheck, RoomsMatchTheModel) {
   for (std::uint64_t seed = 1; seed <= 10 && !HasFailure(); ++seed) {
     SCOPED_TRACE("seed " + std::to_string(seed));
     RoomLife life(seed);

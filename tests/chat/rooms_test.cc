@@ -1,4 +1,5 @@
-// What the model of rooms leaves out: names, limits, what goes with an account, search.
+// Tests the parts of rooms that rooms_model_test.cc does not cover: names, emoji, mentions, limits, the
+// effects of deleting an account, and search queries.
 #include <gmock/gmock.h>
 
 #include <filesystem>
@@ -14,7 +15,7 @@ namespace {
 
 using Texts = std::vector<std::string>;
 
-TEST(Folding, ARoomIsFoundHoweverItIsTyped) {
+TEST(TextNormalization, RoomNameKeyIgnoresCaseSpacingAndUnicodeForm) {
   for (const auto& [one, other] : {std::pair("Küche", " #KU\u0308CHE\r\n"),
                                    {"Straße", "STRASSE"},
                                    {"ΟΔΟΣ", "οδος"},
@@ -30,7 +31,7 @@ TEST(Folding, ARoomIsFoundHoweverItIsTyped) {
   }
 }
 
-TEST(Folding, AReactionIsOneEmoji) {
+TEST(TextNormalization, ReactionMustBeExactlyOneEmoji) {
   EXPECT_EQ(*check_emoji("\u2764"), *check_emoji("\u2764\ufe0f"));
   EXPECT_EQ(*check_emoji("👍\ufe0f"), "👍");
   for (const char* good : {"👍🏽", "🇩🇪", "👩\u200d👩\u200d👧", "1\ufe0f\u20e3", "✅"}) {
@@ -41,8 +42,8 @@ TEST(Folding, AReactionIsOneEmoji) {
   }
 }
 
-TEST(Folding, EmojiThatAreNoSymbolsOrNewerThanTheLibraryAreReactions) {
-  // The last three are from Emoji 15.1 and 17.0: shaking the head, wrestling, and ballet dancer.
+TEST(TextNormalization, AcceptsEmojiThatAreNotSymbolsOrAreNewerThanUtf8proc) {
+  // The last three are from Emoji 15.1 and 17.0: head shaking, people wrestling, and ballet dancer.
   for (const char* good : {"◾", "◽", "🙂\u200d↔\ufe0f", "🧑🏻\u200d\U0001faef\u200d🧑🏿", "🧑\u200d🩰"}) {
     EXPECT_EQ(check_emoji(good).value_or(""), good);
   }
@@ -54,7 +55,7 @@ TEST(Folding, EmojiThatAreNoSymbolsOrNewerThanTheLibraryAreReactions) {
   }
 }
 
-TEST(Mentions, AreNotInAddressesOrCode) {
+TEST(Mentions, AreIgnoredInsideAddressesAndCode) {
   EXPECT_EQ(mentions_in("@Ann, a@b.org x.org/@c `@d` ```\n@e\n``` (@f.g) ` 你好@h @"),
             (Texts{"ann", "f.g", "h"}));
 }
@@ -74,7 +75,7 @@ class Rooms : public ::testing::Test {
     return world_.act<ChangeMessage>(user, id, how, text).verdict;
   }
   RoomView view(const testing::User& user) { return *world_.read().room(user.id, room_, {}); }
-  // Page by page.
+  // Returns the bodies of all hits, fetched one per page. After an error, returns only the error's reason.
   Texts search(const testing::User& user, const std::string& typed) {
     Reader& reader = world_.read();
     for (int step = 0; step < 5 && index_->follow(reader) != SearchIndex::Progress::complete; ++step) {
@@ -103,7 +104,7 @@ class Rooms : public ::testing::Test {
   std::optional<SearchIndex> index_{file_};
 };
 
-TEST_F(Rooms, ASearchGetsPastWhatOthersSaidAndTakesNoMarkForAWord) {
+TEST_F(Rooms, SearchSkipsOthersMessagesAndDoesNotMatchInternalTags) {
   say(ann_, "plan one");
   for (int i = 0; i < 400; ++i) {
     world_.send(ann_, admin_, "secret plan");
@@ -114,7 +115,7 @@ TEST_F(Rooms, ASearchGetsPastWhatOthersSaidAndTakesNoMarkForAWord) {
   EXPECT_EQ(search(bob_, "_c" + std::to_string(room_.value())), Texts());
 }
 
-TEST_F(Rooms, OnlyOwnersCallEverybodyAndOneIsAlwaysLeft) {
+TEST_F(Rooms, OnlyOwnersCanMentionAllAndARoomKeepsAnOwner) {
   say(bob_, "@all");
   say(ann_, "@ALL and @b.o-b");
   say(ann_, "Ask @b.o-b.");
@@ -130,14 +131,14 @@ TEST_F(Rooms, OnlyOwnersCallEverybodyAndOneIsAlwaysLeft) {
   EXPECT_EQ(world_.act<CreateRoom>(bob_, *check_room_name("hidden")).verdict, Verdict::done);
 }
 
-TEST_F(Rooms, AnArchiveThatAllHaveLeftIsNobodysToTake) {
+TEST_F(Rooms, OnlyAnAdminCanJoinAnEmptyArchivedRoom) {
   world_.act<UpdateRoom>(ann_, room_, std::nullopt, std::nullopt, std::nullopt, true);
   world_.act<ChangeMembers>(ann_, room_, MemberChange::remove, std::vector{ann_.id, bob_.id});
   EXPECT_EQ(world_.act<JoinOrLeave>(bob_, room_, true).verdict, Verdict::not_admin);
   EXPECT_EQ(world_.act<JoinOrLeave>(admin_, room_, true).verdict, Verdict::done);
 }
 
-TEST_F(Rooms, ChangesHaveTheirLimits) {
+TEST_F(Rooms, LimitsEditsReactionsPinsAndTheEditWindow) {
   const MessageId id = say(bob_, "first");
   for (std::size_t count = 0; count <= 50; ++count) {
     EXPECT_EQ(change(bob_, id, MessageChange::edit, std::to_string(count)),
@@ -153,7 +154,7 @@ TEST_F(Rooms, ChangesHaveTheirLimits) {
   EXPECT_FALSE(world_.dumped().contains("first"));
 }
 
-TEST_F(Rooms, NobodyQuotesOrChangesWhatIsNotSeen) {
+TEST_F(Rooms, InvisibleMessageCannotBeQuotedOrChanged) {
   const MessageId secret = world_.send(ann_, admin_, "secret");
   for (const testing::User& user : {ann_, bob_}) {
     const MessageId reply = world_.say(user, room_, "what?", secret).message.id;
@@ -168,7 +169,7 @@ TEST_F(Rooms, NobodyQuotesOrChangesWhatIsNotSeen) {
   EXPECT_FALSE(world_.dumped().contains("secret"));
 }
 
-TEST_F(Rooms, PeopleAreFoundByEitherName) {
+TEST_F(Rooms, FindsUsersByAccountNameOrDisplayName) {
   world_.act<SetProfile>(ann_, *check_display_name("Søren Müller-Łęcki"));
   for (const auto& [typed, name] :
        {std::pair("soren.mul", "ann"), {"MULLER lecki", "ann"}, {"@Ann", "ann"}, {"Bob", "b.o-b"}}) {
@@ -178,10 +179,10 @@ TEST_F(Rooms, PeopleAreFoundByEitherName) {
   }
 }
 
-TEST_F(Rooms, SearchKnowsWordsPhrasesPeoplePlacesAndDays) {
+TEST_F(Rooms, SearchSupportsWordsPhrasesSendersRoomsAndDates) {
   const std::string first = "Das Café öffnet, 明日の会議";
   const std::string second = "öffnet das cafe OR not";
-  say(ann_, first);  // 2027-01-15 09:00 for the asker
+  say(ann_, first);  // Sent at 2027-01-15 09:00 in the searching user's time zone.
   world_.stamp().wall_unix_ms += 15LL * 3600 * 1000;
   world_.send(bob_, ann_, second);
   EXPECT_EQ(search(ann_, "CAFE offn*"), (Texts{second, first}));
@@ -199,7 +200,7 @@ TEST_F(Rooms, SearchKnowsWordsPhrasesPeoplePlacesAndDays) {
   EXPECT_EQ(search(admin_, "cafe"), Texts());
 }
 
-TEST_F(Rooms, PhrasesAndBeginningsAreFoundWhateverTheLengthOfTheirWords) {
+TEST_F(Rooms, SearchFindsPhrasesAndPrefixesOfAnyWordLength) {
   const Texts words = {"of", "the", "then", "会"};
   Texts pairs;
   Texts said;  // newest first
@@ -212,7 +213,8 @@ TEST_F(Rooms, PhrasesAndBeginningsAreFoundWhateverTheLengthOfTheirWords) {
       }
     }
   }
-  said.insert(said.begin(), "of the then the 会");  // two pairs that only seem to be one run
+  // Contains both word pairs of "of the 会", but not that phrase.
+  said.insert(said.begin(), "of the then the 会");
   say(ann_, said.front());
   const auto with = [&said](const std::string& part) {
     Texts found;
@@ -228,7 +230,7 @@ TEST_F(Rooms, PhrasesAndBeginningsAreFoundWhateverTheLengthOfTheirWords) {
   }
 }
 
-TEST_F(Rooms, SearchFindsOnlyWhatIsSeenAndForgetsWhatIsGone) {
+TEST_F(Rooms, SearchFindsOnlyVisibleMessagesAndDropsDeletedText) {
   const RoomId late = create(ann_, "late", false, true);
   world_.say(ann_, late, "word early");
   world_.act<JoinOrLeave>(bob_, late, true);

@@ -1,4 +1,5 @@
-// Rows that wait in memory change no answer: a state that commits rarely beside one that does so always.
+// Tests that buffering inserted rows in memory (InsertBuffer) has no visible effect. The same commands go to
+// a state that rarely commits and to a state that commits after every command.
 #include <gtest/gtest.h>
 
 #include <algorithm>
@@ -10,7 +11,8 @@
 namespace parley::chat {
 namespace {
 
-// Mostly sends, with ids a little out of order; retries of recent entries; now and then what looks at a row.
+// Applies one command, chosen by the random number `draw`. Most commands are sends, with request ids that are
+// slightly out of order. Some are retries of recent entries, and a few need to read the buffered rows.
 CommandResult step_among_sends(testing::World& world, const testing::User& ada, const testing::User& bob,
                                std::uint64_t draw) {
   const std::uint64_t last = world.position().value();
@@ -36,7 +38,7 @@ CommandResult step_among_sends(testing::World& world, const testing::User& ada, 
 
 class RowsBehindTest : public ::testing::TestWithParam<std::int64_t> {};
 
-TEST_P(RowsBehindTest, NobodyCanTell) {
+TEST_P(RowsBehindTest, BufferingChangesNoResultHashOrRow) {
   testing::World lazy({.max_results = GetParam()});
   testing::World eager({.max_results = GetParam()});
   const testing::User ada = lazy.create("ada");
@@ -55,7 +57,8 @@ TEST_P(RowsBehindTest, NobodyCanTell) {
   EXPECT_EQ(lazy.dumped(), eager.dumped());
 }
 
-// By the results that are kept: fewer than wait in memory, more, all.
+// The parameter is the limit on stored results: less than the buffer holds, more than it holds, or never
+// reached.
 INSTANTIATE_TEST_SUITE_P(Kept, RowsBehindTest, ::testing::Values(40, 400, 1'000'000));
 
 }  // namespace

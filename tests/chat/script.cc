@@ -30,7 +30,7 @@ void Script::change_accounts() {
     (void)world_.erase_account(*at);
     users_.erase(at);
   } else if (what < 6 && users_.size() < kUsers) {
-    // Names come back: another account each time.
+    // Names come from a small set, so the name of a deleted account is often reused by a new account.
     User user{.name = "user" + std::to_string(pick(kUsers)), .session = world_.new_session()};
     const auto result = world_.apply(CreateAccount{.request = world_.key(),
                                                    .name = user.name,

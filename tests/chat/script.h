@@ -1,4 +1,5 @@
-// A seeded history of a few accounts: what people do, in an order that a seed decides. Owned by: a test.
+// RandomWorkload applies a random sequence of account and direct-message commands to a ChatHarness. The seed
+// determines the sequence. Used only on the test's thread.
 #pragma once
 
 #include <cstdint>
@@ -13,8 +14,9 @@ class Script {
  public:
   Script(World& world, std::uint64_t seed) : world_(world), random_(seed) {}
 
-  // One more entry. Some are refused, some are retries, some are sweeps.
+  // Applies one more log entry. Some entries are refused commands, retries or sweeps.
   void step();
+  // The accounts that have been created and not deleted.
   [[nodiscard]] const std::vector<User>& users() const { return users_; }
   [[nodiscard]] std::uint64_t pick(std::uint64_t below) { return random_() % below; }
 

@@ -1,4 +1,5 @@
-// The search index: which words match, how deleted words leave the file, and what that costs.
+// Tests the search index: which words match, that deleted words are purged from its file, and what a purge
+// costs.
 #include <SQLiteCpp/Database.h>
 #include <gmock/gmock.h>
 
@@ -22,7 +23,7 @@ namespace {
 using ::testing::ElementsAre;
 using ::testing::IsEmpty;
 
-TEST(SearchWords, AgreeWithTheExamplesThatTheWebAppShares) {
+TEST(SearchWords, MatchTheExamplesSharedWithTheWebApp) {
   std::ifstream examples(PARLEY_SEARCH_WORDS);
   int count = 0;
   for (std::string line; std::getline(examples, line);) {
@@ -74,7 +75,7 @@ class SearchIndexTest : public ::testing::Test {
     } while (!wanted.page_token.empty());
     return ids;
   }
-  // The raw bytes of the index and of its WAL.
+  // Returns the raw bytes of the index file and of its SQLite WAL.
   [[nodiscard]] std::string on_disk() const {
     std::string bytes;
     for (const std::string& path : {file_, file_ + "-wal"}) {
@@ -83,7 +84,7 @@ class SearchIndexTest : public ::testing::Test {
     }
     return bytes;
   }
-  // The instructions that SQLite runs to bring the index up to date and to purge it.
+  // Updates and purges the index, and returns how many instructions SQLite executed for that.
   std::int64_t steps_to_catch_up() {
     static_cast<void>(world_.read());
     listener_.start();
@@ -102,7 +103,7 @@ class SearchIndexTest : public ::testing::Test {
   std::optional<SearchIndex> index_{std::in_place, file_, kSmallShardBytes};
 };
 
-TEST_F(SearchIndexTest, FindsWhatASpeakerExpectsAndNothingElse) {
+TEST_F(SearchIndexTest, MatchesWordsAsSpeakersOfEachLanguageExpect) {
   struct Example {
     const char* text;
     const char* finds;
@@ -141,8 +142,8 @@ TEST_F(SearchIndexTest, RebuildsAnIndexOfThePreviousVersion) {
   EXPECT_FALSE(on_disk().contains("retractedlongago"));
 }
 
-// FTS5 stores a word without the prefix that it shares with the previous word, so these tests look for
-// endings.
+// FTS5 stores a word without the prefix that it shares with the previous word. These tests therefore give
+// each word a unique first character, and look for the rest of the word in the file.
 TEST_F(SearchIndexTest, PurgesTheWordsOfEveryKindOfDeletionFromTheFileAndItsWal) {
   const testing::User eve = world_.create("eve");
   const testing::User loner = world_.create("loner");
@@ -169,7 +170,7 @@ TEST_F(SearchIndexTest, PurgesTheWordsOfEveryKindOfDeletionFromTheFileAndItsWal)
   world_.erase_account(loner);
   say("8unindexedword");
   follow(SearchIndex::Scope::changes_only);
-  index_.emplace(file_, kSmallShardBytes);  // a restart does not forget what is left to purge
+  index_.emplace(file_, kSmallShardBytes);  // Pending purges must survive a restart.
   follow(SearchIndex::Scope::changes_only);
   purge();
   const std::string bytes = on_disk();
@@ -182,10 +183,10 @@ TEST_F(SearchIndexTest, PurgesTheWordsOfEveryKindOfDeletionFromTheFileAndItsWal)
   EXPECT_EQ(find("small talk").size(), 600U);
 }
 
-// Edits make shards split, and retractions make them disappear.
+// The edits cause shards to split, and the retractions cause shards to be deleted.
 TEST_F(SearchIndexTest, FindsExactlyTheRemainingMessagesAfterRandomChangesAndPurges) {
   std::mt19937_64 random(1);
-  std::vector<MessageId> remaining;  // newest first
+  std::vector<MessageId> remaining;  // Newest first.
   const auto ending_of = [](MessageId id) { return "q" + std::to_string(id.value()) + "z"; };
   for (int round = 0; round < 12; ++round) {
     for (int i = 0; i < 8; ++i) {
@@ -212,7 +213,7 @@ TEST_F(SearchIndexTest, FindsExactlyTheRemainingMessagesAfterRandomChangesAndPur
   }
 }
 
-TEST_F(SearchIndexTest, ThePurgeOfRetractionsCostsOneShardWhateverTheirNumberAndTheSizeOfTheIndex) {
+TEST_F(SearchIndexTest, PurgeRewritesOneShardRegardlessOfRetractionCountAndIndexSize) {
   const std::vector<MessageId> oldest = say_many(400);
   follow();
   change(oldest[0], MessageChange::retract);
@@ -225,10 +226,10 @@ TEST_F(SearchIndexTest, ThePurgeOfRetractionsCostsOneShardWhateverTheirNumberAnd
   EXPECT_LT(steps_to_catch_up(), 2 * in_small_index);
 }
 
-TEST_F(SearchIndexTest, ADeletedAccountCostsItsOwnMessagesAndNotAWalkOverTheIndex) {
+TEST_F(SearchIndexTest, AccountDeletionLooksUpOnlyThatAccountsMessages) {
   constexpr int kOthers = 4'000;
   say_many(kOthers);
-  constexpr int kReceived = 1'100;  // more than one step clears
+  constexpr int kReceived = 1'100;  // More messages than the index removes in one step.
   for (const int received : {1, kReceived}) {
     const testing::User leaver = world_.create("leaver");
     for (int i = 0; i < received; ++i) {
@@ -246,10 +247,10 @@ TEST_F(SearchIndexTest, ADeletedAccountCostsItsOwnMessagesAndNotAWalkOverTheInde
   }
 }
 
-TEST_F(SearchIndexTest, ADeletedFileIsNotFoundByItsNameInAnyMessageThatHadIt) {
+TEST_F(SearchIndexTest, DeletedFileIsNoLongerFoundByName) {
   const FileId file(world_.act<CreateFile>(ann_, FileLabel{"1layoffs.xlsx", "", 0}).position.value());
   std::vector<MessageId> ids;
-  for (int i = 0; i < 60; ++i) {  // more than one page of hits
+  for (int i = 0; i < 60; ++i) {  // More than one page of hits.
     const auto sent =
         world_.act<SendMessage>(ann_, "", AccountId(), "see this", room_, MessageId(), std::vector{file});
     ids.insert(ids.begin(), sent.message.id);

@@ -1,4 +1,5 @@
-// Seeded lives of sessions against a model that is a list: who is let in, and for how long.
+// Runs random logins, renewals, logouts, sweeps and crashes against both the state machine and a simple model
+// of the sessions. Both must agree on which sessions are valid and which are due for renewal.
 #include <gtest/gtest.h>
 
 #include <algorithm>
@@ -75,13 +76,15 @@ class Life {
     sessions_.push_back({user, now_ms()});
     ever_.push_back(user);
   }
-  // The one whose use is longest ago goes; those that have expired count until they are swept.
+  // At the session limit, removes the account's session that was least recently opened or renewed. Expired
+  // sessions count towards the limit until they are swept.
   void make_room(AccountId account) {
     const auto is_theirs = [account](const ModelSession& session) { return session.user.id == account; };
     if (std::cmp_greater_equal(std::ranges::count_if(sessions_, is_theirs), base::kMaxSessionsPerAccount)) {
       sessions_.erase(std::ranges::find_if(sessions_, is_theirs));
     }
   }
+  // Returns null if the user's session has ended or expired.
   const ModelSession* find(const User& user) {
     const auto at = std::ranges::find(sessions_, user.session, [](const auto& s) { return s.user.session; });
     const bool lives = at != sessions_.end() && now_ms() < at->renewed_ms + base::kSessionLifetime_ms;
@@ -113,11 +116,11 @@ class Life {
   std::mt19937_64 random_;
   World world_;
   std::vector<User> users_;
-  std::vector<User> ever_;              // each session that ever was
-  std::vector<ModelSession> sessions_;  // the order of their renewals
+  std::vector<User> ever_;              // One element for each session that was ever opened.
+  std::vector<ModelSession> sessions_;  // Ordered by the time of opening or last renewal.
 };
 
-TEST(SessionModel, SeededLives) {
+TEST(ModelCheck, SessionsMatchTheModel) {
   for (std::uint64_t seed = 1; seed <= 12 && !::testing::Test::HasFailure(); ++seed) {
     SCOPED_TRACE("seed " + std::to_string(seed));
     Life life(seed);

@@ -1,4 +1,5 @@
-// A copy of the state that is made while entries go on being applied is the state as of one position.
+// Tests copying the state in steps while entries continue to be applied. The finished copy must equal the
+// state at one position.
 #include <gmock/gmock.h>
 #include <sys/stat.h>
 
@@ -25,7 +26,8 @@ using testing::World;
 constexpr const char* kVfs = "parley-fault";
 constexpr int kAllPages = 1'000'000;
 
-// The next entry of `log`, on a machine that may have lost some.
+// Applies the entry of `log` that follows the machine's applied position, which a rollback may have lowered.
+// Returns false on an error.
 bool run_next(StateMachine& machine, const std::vector<Entry>& log) {
   const Position next = machine.applied().next();
   if (next == Position(1)) {
@@ -36,7 +38,7 @@ bool run_next(StateMachine& machine, const std::vector<Entry>& log) {
   return machine.apply(next, entry.stamp, entry.command).has_value();
 }
 
-// Big enough that neither side holds all of it in a cache of 1 MiB.
+// A state of about 5 MB, which is too large for the copy's page cache of 1 MiB.
 struct BigWorld {
   explicit BigWorld(std::string vfs = {}) : world({}, std::move(vfs)) {
     ada = world.create("ada");
@@ -47,7 +49,7 @@ struct BigWorld {
     EXPECT_TRUE(world.machine().commit().has_value());
   }
   [[nodiscard]] std::string copy_path() const { return world.path() + ".copy"; }
-  // To its end, in one step. Where the state stands then.
+  // Commits, finishes the copy in one step, and returns the position of the copy.
   Position finish_copy() {
     EXPECT_TRUE(world.machine().commit().has_value());
     const auto done = world.machine().copy_some(kAllPages);
@@ -62,7 +64,8 @@ struct BigWorld {
   std::vector<MessageId> sent;
 };
 
-// Commits, failed commits, checkpoints and steps of copies at random, one copy after the other.
+// Makes one copy after another, and interleaves their steps randomly with commits, failed commits and
+// checkpoints.
 void live_and_copy(std::uint64_t seed) {
   SCOPED_TRACE("seed " + std::to_string(seed));
   World twin;
@@ -106,13 +109,14 @@ void live_and_copy(std::uint64_t seed) {
   EXPECT_GT(rollbacks, 0);
 }
 
-TEST(StateCopy, IsTheStateAsOfOnePositionWhateverHappensMeanwhile) {
+TEST(StateCopy, MatchesTheStateAtOnePositionDespiteCommitsAndRollbacks) {
   for (const std::uint64_t seed : {1U, 2U, 3U}) {
     live_and_copy(seed);
   }
 }
 
-// A transaction larger than the cache writes pages before its end. They reach the copy, too.
+// A transaction that is larger than the page cache writes ("spills") pages to disk before it commits. The
+// copy must include these pages if the transaction commits, and exclude them if it is rolled back.
 void spill_while_copying(bool roll_back) {
   FaultVfs vfs(kVfs);
   BigWorld big(kVfs);
@@ -123,7 +127,7 @@ void spill_while_copying(bool roll_back) {
   const std::uintmax_t before = wal_bytes();
   (void)world.mark(big.bob, big.sent);
   (void)world.erase(big.bob, big.sent);
-  (void)world.erase(big.ada, big.sent);  // its pages are free, and used again
+  (void)world.erase(big.ada, big.sent);  // Frees the messages' pages, which the following sends reuse.
   for (int i = 0; i < 2'500; ++i) {
     (void)world.send(big.bob, big.ada, std::string(16'000, 'y'));
   }
@@ -143,10 +147,10 @@ void spill_while_copying(bool roll_back) {
   EXPECT_EQ(copy->hash, world.machine().hash());
 }
 
-TEST(StateCopy, HoldsATransactionThatSpilled) { spill_while_copying(false); }
-TEST(StateCopy, HoldsNothingOfATransactionThatSpilledAndWasRolledBack) { spill_while_copying(true); }
+TEST(StateCopy, ContainsATransactionThatSpilledToDisk) { spill_while_copying(false); }
+TEST(StateCopy, OmitsATransactionThatSpilledAndWasRolledBack) { spill_while_copying(true); }
 
-TEST(StateCopy, GoesOnFromItsPosition) {
+TEST(StateCopy, CanBeOpenedAndCaughtUpFromItsPosition) {
   BigWorld big;
   World& world = big.world;
   ASSERT_TRUE(world.machine().begin_copy(big.copy_path()).has_value());
@@ -174,7 +178,7 @@ TEST(StateCopy, GoesOnFromItsPosition) {
   EXPECT_TRUE(testing::dump(big.copy_path()) == world.dumped());
 }
 
-TEST(StateCopy, IsMadeWhileOthersRead) {
+TEST(StateCopy, CompletesWhileReadersAreActive) {
   BigWorld big;
   World& world = big.world;
   std::atomic<bool> is_done = false;
@@ -207,7 +211,8 @@ TEST(StateCopy, IsMadeWhileOthersRead) {
   EXPECT_TRUE(testing::dump(big.copy_path()) == world.dumped());
 }
 
-// The disk of the copy is full: at a step, or when a commit carries a change over.
+// Makes writes to the copy fail with a full disk. The first failure happens either in a step of the copy, or
+// in a commit that updates pages which have already been copied.
 void fill_the_disk_of_the_copy(bool at_a_commit) {
   FaultVfs vfs(kVfs);
   vfs.fail_only(".copy");
@@ -232,10 +237,10 @@ void fill_the_disk_of_the_copy(bool at_a_commit) {
   EXPECT_TRUE(testing::dump(big.copy_path()) == big.world.dumped());
 }
 
-TEST(StateCopy, AFullDiskEndsTheCopyAlone) { fill_the_disk_of_the_copy(false); }
-TEST(StateCopy, AFullDiskAtACommitEndsTheCopyAlone) { fill_the_disk_of_the_copy(true); }
+TEST(StateCopy, FullDiskDuringAStepFailsOnlyTheCopy) { fill_the_disk_of_the_copy(false); }
+TEST(StateCopy, FullDiskDuringACommitFailsOnlyTheCopy) { fill_the_disk_of_the_copy(true); }
 
-TEST(StateCopy, LeavesNothingBehindAndReplacesNothing) {
+TEST(StateCopy, LeavesNoPartialFileAndOverwritesNoExistingFile) {
   BigWorld big;
   StateMachine& machine = big.world.machine();
   EXPECT_FALSE(machine.begin_copy(big.world.path()).has_value()) << "its own file, above all";

@@ -1,5 +1,5 @@
-// Rule 13: states that are equal have one hash, whatever each node went through, and a row that somebody
-// changed behind a node's back is found.
+// Tests the state hash (rule 13 in docs/protocol.md). Equal states must have the same hash, regardless of
+// each node's rollbacks and restarts. A row that was changed outside the state machine must be detected.
 #include <gmock/gmock.h>
 
 #include <SQLiteCpp/Database.h>
@@ -31,7 +31,7 @@ void run_sql(const std::string& path, const std::string& sql) {
   db.exec(sql);
 }
 
-// A few of everything.
+// Puts a few rows into each table of state format 1, and commits.
 void fill(World& world) {
   const User ada = world.create("ada");
   const User bob = world.create("bob");
@@ -45,8 +45,8 @@ void fill(World& world) {
   EXPECT_TRUE(world.machine().commit().has_value());
 }
 
-// Whatever statements did to the rows, and however far a count has come meanwhile: the sum that was kept is
-// that of the rows.
+// Runs a random workload with rollbacks, interleaved with the steps of a rehash. The incrementally maintained
+// hash must always equal the hash that is recomputed from the rows.
 void live_and_recount(std::uint64_t seed) {
   SCOPED_TRACE("seed " + std::to_string(seed));
   FaultVfs vfs(kFailingVfs);
@@ -85,7 +85,7 @@ void live_and_recount(std::uint64_t seed) {
   EXPECT_EQ(world.machine().hash(), twin.machine().hash());
 }
 
-TEST(StateHash, IsThatOfTheRowsWhateverHappens) {
+TEST(StateHash, IncrementalHashMatchesTheRowsDespiteRollbacks) {
   for (const std::uint64_t seed : {1U, 2U, 3U}) {
     live_and_recount(seed);
   }
@@ -102,14 +102,14 @@ TEST(StateHash, SurvivesARestartAndChangesWithEachEntry) {
   EXPECT_NE(world.machine().hash(), before);
 }
 
-// Nodes of two versions compare theirs: the number of the version goes up where this has to change.
-TEST(StateHash, IsTheSameInEveryVersion) {
+// Nodes of different releases compare their hashes. If this value has to change, increase kStateHashVersion.
+TEST(StateHash, MatchesTheValueOfEarlierReleases) {
   World world;
   fill(world);
   EXPECT_EQ(world.machine().hash(), (StateHash{.version = 1, .value = 0xfb93ca1ad75da5cb}));
 }
 
-TEST(StateHash, AStateThatGoesOnAsAnotherClustersIsWhole) {
+TEST(StateHash, StaysValidAfterReassignmentToAnotherCluster) {
   World world;
   fill(world);
   const base::ClusterId another{{9}};
@@ -121,7 +121,7 @@ TEST(StateHash, AStateThatGoesOnAsAnotherClustersIsWhole) {
   EXPECT_EQ(world.machine().cluster_id(), another);
 }
 
-TEST(StateHash, ARecountFindsAChangeInAnyTable) {
+TEST(StateHash, RehashDetectsAChangeInAnyTable) {
   for (const char* sql : {
            "UPDATE account SET password_hash = 'mine' WHERE name = 'ada'",
            "UPDATE session SET expires_ms = expires_ms + 1",
@@ -145,7 +145,8 @@ TEST(StateHash, ARecountFindsAChangeInAnyTable) {
   }
 }
 
-// What the release before has written since: it knows no hash, and moves the position on.
+// Runs `sql` to simulate a release without state hashes, which advances the applied position but not the
+// hash. The hash must then be recomputed in steps while further entries are applied.
 void count_after_an_older_program(const std::string& what_it_did) {
   World world;
   World twin;
@@ -176,13 +177,13 @@ void count_after_an_older_program(const std::string& what_it_did) {
   EXPECT_EQ(world.machine().recount_some(kAllRows), Recount::agrees);
 }
 
-TEST(StateHash, ComesToBeInAFolderOfAnOlderRelease) {
+TEST(StateHash, IsComputedForAStateFromAnOlderRelease) {
   count_after_an_older_program(
       "ALTER TABLE state DROP COLUMN hash; ALTER TABLE state DROP COLUMN hash_version;"
       "ALTER TABLE state DROP COLUMN hash_position");
 }
 
-TEST(StateHash, IsCountedAnewWhereAnOlderProgramWasAtWork) {
+TEST(StateHash, IsRecomputedAfterAnOlderReleaseWroteTheState) {
   count_after_an_older_program("UPDATE state SET hash = 1, hash_position = applied - 1");
 }
 
@@ -193,8 +194,9 @@ std::vector<CountedState> count_all(World& world) {
   return world.machine().take_counted();
 }
 
-// As of its own position, however many entries were applied until the count was complete.
-TEST(StateHash, IsToldOfEachCompareStatesOnceTheRowsAreCounted) {
+// Each hash refers to the position of its CompareStates entry, even if more entries are applied before the
+// rehash completes.
+TEST(StateHash, EachCompareStatesYieldsAHashAfterTheRehash) {
   World world;
   fill(world);
   EXPECT_FALSE(world.machine().wants_recount());
@@ -212,7 +214,7 @@ TEST(StateHash, IsToldOfEachCompareStatesOnceTheRowsAreCounted) {
   EXPECT_TRUE(world.machine().take_counted().empty());
 }
 
-TEST(StateHash, OfACompareStatesTellsBothWhatWasAndWhatShouldBe) {
+TEST(StateHash, CompareStatesYieldsBothIncrementalAndRecomputedHash) {
   World world;
   World twin;
   fill(world);
@@ -231,7 +233,7 @@ TEST(StateHash, OfACompareStatesTellsBothWhatWasAndWhatShouldBe) {
   EXPECT_EQ(whole[0].kept, whole[0].counted);
 }
 
-TEST(StateHash, OfACompareStatesIsToldInAFolderOfAnOlderRelease) {
+TEST(StateHash, CompareStatesWorksOnAStateFromAnOlderRelease) {
   World world;
   World twin;
   fill(world);
@@ -246,7 +248,7 @@ TEST(StateHash, OfACompareStatesIsToldInAFolderOfAnOlderRelease) {
   EXPECT_EQ(world.machine().hash(), twin.machine().hash());
 }
 
-TEST(StateHash, AStateThatWasGivenUpIsNotOpenedAgain) {
+TEST(StateHash, StateMarkedAsDivergedCannotBeOpened) {
   World world;
   fill(world);
   ASSERT_TRUE(world.machine().give_up().has_value());
@@ -256,7 +258,7 @@ TEST(StateHash, AStateThatWasGivenUpIsNotOpenedAgain) {
   EXPECT_FALSE(Reader::open(world.options()).has_value());
 }
 
-TEST(StateHash, TravelsWithACopyAndTellsWhatChangedOnTheWay) {
+TEST(StateHash, IsIncludedInACopyAndRevealsChangesToIt) {
   World world;
   fill(world);
   const std::string path = world.path() + ".copy";

@@ -1,4 +1,4 @@
-// What a node learns of a state file from elsewhere before it uses it.
+// Tests inspect_state(), with which a node verifies a state file from elsewhere before using it.
 #include <gmock/gmock.h>
 
 #include <SQLiteCpp/Database.h>
@@ -18,7 +18,7 @@ namespace {
 using testing::User;
 using testing::World;
 
-// A complete copy, in a folder of its own with signs in its name that a URI would take for something else.
+// Provides a complete copy of a state. The name of its folder contains characters that are special in a URI.
 class StateInspection : public ::testing::Test {
  protected:
   StateInspection() {
@@ -47,7 +47,7 @@ class StateInspection : public ::testing::Test {
   std::string path_ = folder_ + "/copy.db";
 };
 
-TEST_F(StateInspection, TellsPositionAndClusterAndChangesNothing) {
+TEST_F(StateInspection, ReturnsPositionAndClusterIdWithoutChangingTheFile) {
   const std::string before = bytes();
   const auto found = inspect_state({.path = path_});
   ASSERT_TRUE(found.has_value()) << found.error().what;
@@ -57,7 +57,7 @@ TEST_F(StateInspection, TellsPositionAndClusterAndChangesNothing) {
   EXPECT_EQ(std::distance(std::filesystem::directory_iterator(folder_), {}), 1) << "nothing beside it";
 }
 
-TEST_F(StateInspection, EndsWhereItsProcessDoes) {
+TEST_F(StateInspection, StopsWhenAStopIsRequested) {
   std::stop_source ending;
   ending.request_stop();
   EXPECT_FALSE(inspect_state({.path = path_}, ending.get_token()).has_value());
@@ -79,14 +79,14 @@ TEST_F(StateInspection, FindsDamageInAnyPage) {
   EXPECT_FALSE(inspect_state({.path = path_}).has_value()) << "cut off";
 }
 
-TEST_F(StateInspection, RefusesWhatIsNoStateOfThisVersion) {
+TEST_F(StateInspection, RejectsMissingForeignOpenAndNewerFiles) {
   EXPECT_FALSE(inspect_state({.path = path_ + ".missing"}).has_value());
   EXPECT_FALSE(std::filesystem::exists(path_ + ".missing"));
   SQLite::Database(path_ + ".other", SQLite::OPEN_READWRITE | SQLite::OPEN_CREATE)
       .exec("CREATE TABLE t (x); PRAGMA user_version = 1");
   EXPECT_TRUE(inspect_state({.path = path_ + ".other"}).error().is_damaged);
   EXPECT_FALSE(inspect_state(world_.options()).has_value()) << "in use: what its WAL has would be missed";
-  write(60, std::string("\0\0\0\x63", 4));  // user_version
+  write(60, std::string("\0\0\0\x63", 4));  // Sets user_version in SQLite's file header to 99.
   EXPECT_TRUE(inspect_state({.path = path_}).error().is_newer_format);
 }
 

@@ -1,5 +1,5 @@
-// StatementListener: what SQLite really runs. Owned by: one test, one at a time in a process. Statements are
-// run on one thread at a time while it listens.
+// StatementTracer records the SQL statements that SQLite executes, and what they cost. A process may have
+// only one tracer at a time. While it is recording, only one thread at a time may run statements.
 #pragma once
 
 #include <sqlite3.h>
@@ -10,7 +10,7 @@
 
 namespace parley::chat::testing {
 
-// Listens to every connection that is opened while it lives.
+// Traces every connection that is opened during its lifetime, but records only between start() and stop().
 class StatementListener {
  public:
   StatementListener() { connections_of(this); }
@@ -28,12 +28,12 @@ class StatementListener {
   }
   void stop() { listening_ = false; }
 
-  std::vector<std::string> statements;  // as they were run
-  std::int64_t steps = 0;               // instructions of SQLite's machine
-  std::int64_t scanned = 0;             // rows of full scans
+  std::vector<std::string> statements;  // The SQL text of each statement, in execution order.
+  std::int64_t steps = 0;               // Instructions executed by SQLite's virtual machine.
+  std::int64_t scanned = 0;             // Rows visited by full table scans.
 
  private:
-  // SQLite's hook has no argument of ours.
+  // The tracer has to be global, because sqlite3_auto_extension() passes no user data to its callback.
   static StatementListener*& current() {
     static StatementListener* listener = nullptr;
     return listener;

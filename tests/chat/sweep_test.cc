@@ -1,4 +1,5 @@
-// Bounded steps (docs/protocol.md, rule 9; docs/testing.md, J9).
+// Tests that Sweep commands carry out large clean-ups in bounded steps. See rule 9 in docs/protocol.md, and
+// scenario J9 in tests/scenarios.md.
 #include <gmock/gmock.h>
 
 #include <algorithm>
@@ -27,7 +28,8 @@ std::multiset<std::string> rows(World& world) {
   return rows;
 }
 
-// Rows that one command removed, added or changed.
+// Calls `act` and returns the larger of the number of rows that it removed and the number that it added. A
+// changed row counts as both.
 template <class Act>
 std::size_t rows_touched(World& world, Act act) {
   const auto before = rows(world);
@@ -40,6 +42,8 @@ std::size_t rows_touched(World& world, Act act) {
   return std::max(gone.size(), come.size());
 }
 
+// Returns the accounts that received an AccountDeleted event about `deleted`, and expects that none received
+// two.
 std::set<AccountId> told_that_gone(const std::vector<SharedEvent>& events, AccountId gone) {
   std::set<AccountId> told;
   for (const SharedEvent& event : events) {
@@ -53,7 +57,7 @@ std::set<AccountId> told_that_gone(const std::vector<SharedEvent>& events, Accou
   return told;
 }
 
-TEST(Sweep, J9_AnAccountWithManyMessagesIsDeleted) {
+TEST(Sweep, J9_DeletesAnAccountWithManyMessagesInBoundedSteps) {
   World world;
   const User star = world.create("star");
   std::vector<User> fans;
@@ -70,7 +74,7 @@ TEST(Sweep, J9_AnAccountWithManyMessagesIsDeleted) {
   std::size_t sweeps = 0;
   while (world.machine().has_sweep_work()) {
     EXPECT_LE(rows_touched(world, [&] { (void)world.apply(Sweep{}); }), base::kMaxRowsPerCommand);
-    (void)world.send(fans[0], fans[1]);  // sends go on in between
+    (void)world.send(fans[0], fans[1]);  // Sends continue between the sweeps.
     ++sweeps;
     ASSERT_THAT(sweeps, Lt(20U));
   }
@@ -80,7 +84,7 @@ TEST(Sweep, J9_AnAccountWithManyMessagesIsDeleted) {
   EXPECT_EQ(told_that_gone(world.events, star.id).size(), fans.size());
 }
 
-TEST(Sweep, EveryPeerIsToldOnceInSteps) {
+TEST(Sweep, NotifiesEachPeerOfADeletedAccountOnceInSteps) {
   World world(FormatLimits{.max_rows_per_command = 8, .max_peers_told_at_once = 3});
   const User star = world.create("star");
   std::vector<User> fans;
@@ -96,7 +100,7 @@ TEST(Sweep, EveryPeerIsToldOnceInSteps) {
   EXPECT_EQ(told_that_gone(world.events, star.id).size(), 9U);
 }
 
-TEST(Sweep, ConversationGoesWithBoth) {
+TEST(Sweep, DeletesAConversationOnceBothAccountsAreDeleted) {
   for (const bool sweep_between : {true, false}) {
     World world;
     const User ada = world.create("ada");
@@ -118,7 +122,7 @@ TEST(Sweep, ConversationGoesWithBoth) {
   }
 }
 
-TEST(Sweep, WhatBothCannotSeeGoes) {
+TEST(Sweep, DeletesMessagesThatNeitherAccountCanSee) {
   World world;
   const User ada = world.create("ada");
   const User bob = world.create("bob");
@@ -131,7 +135,7 @@ TEST(Sweep, WhatBothCannotSeeGoes) {
   EXPECT_THAT(world.ids(bob), ElementsAre(two));
 }
 
-TEST(Sweep, ResultsGoInSteps) {
+TEST(Sweep, DeletesExpiredStoredResultsInSteps) {
   World world(FormatLimits{.max_rows_per_command = 10});
   const User ada = world.create("ada");
   for (int i = 0; i < 24; ++i) {
@@ -142,7 +146,7 @@ TEST(Sweep, ResultsGoInSteps) {
   EXPECT_EQ(world.sweep_all(), 3U);
 }
 
-TEST(Sweep, TwoDeletedAtOnceTellAPeerInTwoPositions) {
+TEST(Sweep, NotifiesAPeerOfTwoDeletedAccountsAtSeparatePositions) {
   World world(FormatLimits{.max_peers_told_at_once = 1});
   const User ada = world.create("ada");
   const User bob = world.create("bob");

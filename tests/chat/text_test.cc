@@ -1,4 +1,5 @@
-// What is checked before the log: names, globs, limits, tokens, digests, and the bytes of commands.
+// Tests the parts of the chat layer that need no state: validation of names and limits, globs, session
+// tokens, the encoding of commands, content digests, and the mapping of verdicts to errors.
 #include <gmock/gmock.h>
 #include <rapidcheck.h>
 
@@ -23,7 +24,7 @@ namespace {
 
 using ::testing::ElementsAre;
 
-TEST(Names, FoldAndCheck) {
+TEST(Names, AreLowercasedAndValidated) {
   EXPECT_EQ(*check_name("Ada.Love_lace-1"), "ada.love_lace-1");
   EXPECT_EQ(*check_name(std::string(32, 'A')), std::string(32, 'a'));
   for (const std::string& name : {std::string(), std::string(33, 'a'), std::string("a b"), std::string("a\n"),
@@ -35,7 +36,7 @@ TEST(Names, FoldAndCheck) {
   }
 }
 
-TEST(Limits, EachIsNamed) {
+TEST(Limits, ErrorsNameTheFieldAndTheLimit) {
   EXPECT_TRUE(check_password(std::string(8, 'x')).has_value());
   EXPECT_TRUE(check_password(std::string(128, 'x')).has_value());
   EXPECT_EQ(check_password(std::string(7, 'x')).error().limit, "8 to 128 bytes");
@@ -57,7 +58,7 @@ TEST(Limits, EachIsNamed) {
   EXPECT_FALSE(check_message_ids(ids).has_value());
 }
 
-TEST(Limits, ARefusalSaysWhatIsWrongWithTheText) {
+TEST(Limits, ErrorMessagesExplainWhatIsWrongWithTheText) {
   EXPECT_EQ(check_body("").error().message, "the message is empty");
   EXPECT_EQ(check_body("\xc3(").error().message, "the text is not UTF-8; save it as UTF-8 and send it again");
   EXPECT_EQ(check_password("short", "new_password").error().message,
@@ -69,7 +70,7 @@ TEST(Limits, ARefusalSaysWhatIsWrongWithTheText) {
   EXPECT_LT(check_name(std::string(100'000, 'a')).error().message.size(), 100U) << "it does not come back";
 }
 
-TEST(Limits, Utf8) {
+TEST(Limits, RejectsInvalidUtf8) {
   for (const char* good : {"plain", "\xc3\xa4", "\xe2\x82\xac", "\xf0\x9f\x98\x80", "a\tb\n"}) {
     EXPECT_TRUE(check_body(good).has_value()) << good;
   }
@@ -80,7 +81,7 @@ TEST(Limits, Utf8) {
   EXPECT_TRUE(is_utf8(std::string_view("a\0b", 3)));
 }
 
-TEST(Globs, Matching) {
+TEST(Globs, SupportWildcardsAndCharacterClasses) {
   const auto matches = [](std::string_view pattern, std::string_view name) {
     return Glob::parse(pattern).value().matches(name);
   };
@@ -124,7 +125,7 @@ bool reference_match(std::string_view pattern, std::string_view name) {
          reference_match(pattern.substr(1), name.substr(1));
 }
 
-TEST(Globs, AgreeWithTheDefinition) {
+TEST(Globs, AgreeWithAReferenceImplementation) {
   EXPECT_TRUE(rc::check([] {
     const auto pattern = *rc::gen::resize(
         10, rc::gen::nonEmpty(rc::gen::container<std::string>(rc::gen::element('a', 'b', '*', '?'))));
@@ -136,7 +137,7 @@ TEST(Globs, AgreeWithTheDefinition) {
   }));
 }
 
-TEST(Tokens, OnlyOursAreGood) {
+TEST(Tokens, OnlyUnmodifiedTokensOfThisClusterAreAccepted) {
   const TokenKey key = derive_token_key("seed of one cluster");
   const TokenKey other = derive_token_key("seed of another");
   std::array<std::uint8_t, 32> random{};
@@ -226,7 +227,7 @@ std::vector<Command> one_of_each() {
   };
 }
 
-TEST(Codec, ThereAndBack) {
+TEST(Codec, RoundTripsEveryCommand) {
   for (const Command& command : one_of_each()) {
     const auto decoded = decode_command(encode(command));
     ASSERT_TRUE(decoded.has_value()) << decoded.error();
@@ -234,9 +235,9 @@ TEST(Codec, ThereAndBack) {
   }
 }
 
-// A field that changed its place would come back all the same, and old logs would mean something else.
-TEST(Codec, BytesAndDigestsStayForEver) {
-  std::map<StateFormat, std::string> bytes;  // the first two formats have one checksum
+// Two swapped fields would still pass the round-trip test, but would change the meaning of existing logs.
+TEST(Codec, EncodingsAndDigestsNeverChange) {
+  std::map<StateFormat, std::string> bytes;  // Formats 1 and 2 share one checksum.
   for (const Command& command : one_of_each()) {
     bytes[std::max(format_of(command), StateFormat::teams)] +=
         encode(command) + std::to_string(content_digest(command));
@@ -246,7 +247,7 @@ TEST(Codec, BytesAndDigestsStayForEver) {
   EXPECT_EQ(base::crc32c(bytes[StateFormat::fourth]), 2805011704U);
 }
 
-TEST(Codec, WhatIsNotUnderstoodIsNotGuessed) {
+TEST(Codec, RejectsUnknownFieldsAndInvalidBytes) {
   internal::v1::Command command;
   ASSERT_TRUE(command.ParseFromString(encode(one_of_each()[5])));
   auto* inner = command.mutable_send_message();
@@ -256,7 +257,7 @@ TEST(Codec, WhatIsNotUnderstoodIsNotGuessed) {
   EXPECT_FALSE(decode_command(std::string(2'000'000, '\0')).has_value());
 }
 
-TEST(Codec, FormIsChecked) {
+TEST(Codec, RejectsMalformedCommands) {
   const auto wrong = [](const Command& command) { return !well_formed(command).has_value(); };
   auto send = std::get<SendMessage>(one_of_each()[5]);
   send.body = "\xff";
@@ -278,8 +279,8 @@ TEST(Codec, FormIsChecked) {
   EXPECT_TRUE(wrong(RenewSession{.authority = {.account = AccountId(5), .session = {}}}));
 }
 
-// Bytes of a stranger: an error or a command that is well formed, and that comes back as it went.
-TEST(Codec, MutatedBytes) {
+// Corrupted input must either be rejected, or decode to a well-formed command that survives a round trip.
+TEST(Codec, MutatedBytesAreRejectedOrRoundTrip) {
   std::mt19937_64 random(11);
   std::size_t decoded = 0;
   for (const Command& command : one_of_each()) {
@@ -308,7 +309,7 @@ TEST(Codec, MutatedBytes) {
   EXPECT_GT(decoded, 500U) << "some still mean something";
 }
 
-TEST(Digests, OfTheContentAlone) {
+TEST(Digests, DependOnlyOnTheRequestContent) {
   auto commands = one_of_each();
   std::vector<std::uint64_t> digests;
   for (const Command& command : commands) {
@@ -333,15 +334,15 @@ TEST(Digests, OfTheContentAlone) {
   auto erase = std::get<DeleteMessages>(commands[7]);
   erase.message_ids = mark.message_ids;
   EXPECT_NE(content_digest(erase), digests[6]) << "another kind";
-  // Lengths keep fields apart.
+  // Moving a character from one field to the next changes the digest, because field lengths are included.
   SendMessage a{.recipient = "ab", .body = "c"};
   SendMessage b{.recipient = "a", .body = "bc"};
   EXPECT_NE(content_digest(a), content_digest(b));
-  // The canonical form is part of the format: the digest of a retry must not change with a version.
+  // The digest is part of the state format, because a retry must have the same digest in every release.
   EXPECT_EQ(content_digest(SendMessage{.recipient = "bob", .body = "hello"}), 17804294475531145047U);
 }
 
-TEST(Errors, OneForEachVerdict) {
+TEST(Errors, RefusalVerdictsMapToErrors) {
   for (const Verdict verdict :
        {Verdict::name_taken, Verdict::no_such_recipient, Verdict::no_such_messages, Verdict::session_ended,
         Verdict::password_changed, Verdict::request_id_reused, Verdict::request_id_forgotten,

@@ -1,4 +1,4 @@
-// The unread counts of rooms: what they are, and how many rows they read.
+// Tests that the unread counts of rooms are correct, and that computing them reads few rows.
 #include <gtest/gtest.h>
 
 #include <algorithm>
@@ -14,7 +14,7 @@
 namespace parley::chat {
 namespace {
 
-TEST(UnreadCounter, CountsOthersMessagesAmongTheNewestWhoeverAskedBefore) {
+TEST(UnreadCounter, CountsRecentMessagesOfOthersRegardlessOfEarlierQueries) {
   testing::World world;
   const std::vector<testing::User> users = {world.create("ann"), world.create("bob"), world.create("eve")};
   std::mt19937_64 random(1);
@@ -29,7 +29,7 @@ TEST(UnreadCounter, CountsOthersMessagesAmongTheNewestWhoeverAskedBefore) {
         sent.emplace_back(world.say(sender, room, "hello").message.id, sender.id);
       }
       const testing::User& user = users[random() % users.size()];
-      if (user.id != users[0].id) {  // the first user never reads
+      if (user.id != users[0].id) {  // The first user never marks messages as read.
         world.act<SetSeat>(user, room, sent[random() % sent.size()].first);
       }
       const RoomView view = world.read().room(user.id, room, {}).value();
