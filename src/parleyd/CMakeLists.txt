@@ -3,7 +3,8 @@ parley_library(parley_parleyd
     certificates.cc service_manager.cc folder_owner.cc member_probe.cc reset.cc set_aside.cc cluster_memory.cc
   DEPENDS parley_base parley_version parley_chat parley_node parley_tls parley_wal PkgConfig::systemd CLI11::CLI11 tomlplusplus::tomlplusplus spdlog::spdlog fmt::fmt)
 parley_program(parleyd SOURCES main.cc DEPENDS parley_parleyd parley_gateway)
-# Not jemalloc or mimalloc, which gain as much and hang under libfaketime. A sanitizer has an allocator of its own.
+# parleyd uses tcmalloc for speed. jemalloc and mimalloc are as fast, but they hang under libfaketime.
+# Sanitizer builds use the sanitizer's own allocator.
 if(PARLEY_SANITIZER STREQUAL "")
   pkg_check_modules(tcmalloc REQUIRED IMPORTED_TARGET libtcmalloc_minimal)
   target_link_libraries(parleyd PRIVATE PkgConfig::tcmalloc)

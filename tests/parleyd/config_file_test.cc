@@ -1,4 +1,4 @@
-// The configuration file of parleyd.
+// Tests how parleyd reads its TOML settings file, and the error messages for mistakes in that file.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -37,7 +37,7 @@ class ConfigFile : public ::testing::Test {
       std::filesystem::temp_directory_path() / ("parleyd-config-" + std::to_string(::getpid()) + ".toml");
 };
 
-TEST_F(ConfigFile, HoldsTheFlagsByTheirNames) {
+TEST_F(ConfigFile, KeysHaveTheNamesOfTheFlags) {
   const auto path = write(R"(
 id = 2
 data = "/var/lib/parley"
@@ -58,7 +58,7 @@ insecure = true
   EXPECT_TRUE(options->insecure);
 }
 
-TEST_F(ConfigFile, NamesWhoIsToBeJoined) {
+TEST_F(ConfigFile, SetsJoinAndPriority) {
   const auto path = write("id = 4\npeer = \"127.0.0.1:7731\"\njoin = \"127.0.0.1:7701\"\npriority = 10\n");
   const auto options = parse_options({"--config", path});
   ASSERT_TRUE(options) << options.error().text;
@@ -66,7 +66,7 @@ TEST_F(ConfigFile, NamesWhoIsToBeJoined) {
   EXPECT_EQ(options->priority, 10U);
 }
 
-TEST_F(ConfigFile, TheCommandLineGoesBeforeIt) {
+TEST_F(ConfigFile, CommandLineOverridesTheFile) {
   const auto path = write("id = 2\ndata = \"/from/file\"\n");
   for (const std::vector<std::string>& arguments :
        {std::vector<std::string>{"--config=" + path, "--id", "3"}, {"--id", "3", "--config", path}}) {
@@ -77,7 +77,7 @@ TEST_F(ConfigFile, TheCommandLineGoesBeforeIt) {
   }
 }
 
-TEST_F(ConfigFile, AnUnknownKeyIsRefusedWithTheRightOneWhereThatIsClose) {
+TEST_F(ConfigFile, RejectsUnknownKeyAndSuggestsASimilarOne) {
   EXPECT_THAT(mistake("id = 1\ndta = \"x\"\n"),
               AllOf(HasSubstr("line 2"), HasSubstr("\"dta\""), HasSubstr("did you mean \"data\"")));
   EXPECT_THAT(mistake("clients = \"127.0.0.1:1\"\n"), HasSubstr("mean \"client\""));
@@ -87,19 +87,19 @@ TEST_F(ConfigFile, AnUnknownKeyIsRefusedWithTheRightOneWhereThatIsClose) {
   EXPECT_THAT(mistake("[table]\nid = 1\n"), HasSubstr("\"table\" is a section"));
 }
 
-TEST_F(ConfigFile, ValuesHaveTheirKinds) {
+TEST_F(ConfigFile, RejectsValuesOfTheWrongType) {
   EXPECT_THAT(mistake("id = \"one\"\n"), AllOf(HasSubstr("\"id\""), HasSubstr("a number")));
   EXPECT_THAT(mistake("data = 7\n"), AllOf(HasSubstr("\"data\""), HasSubstr("a text in quotes")));
   EXPECT_THAT(mistake("insecure = 1\n"), HasSubstr("true or false"));
   EXPECT_THAT(mistake("cluster = \"\"\n"), AllOf(HasSubstr("line 1"), HasSubstr("\"cluster\" is empty")));
 }
 
-TEST_F(ConfigFile, ResetStandsOnTheCommandLineOnly) {
+TEST_F(ConfigFile, ResetIsAllowedOnlyOnTheCommandLine) {
   EXPECT_THAT(mistake("reset = true\n"), HasSubstr("command line"));
 }
 
-// What people write who do not know TOML, or copy from a page.
-TEST_F(ConfigFile, WhatIsNoTomlIsNamedWithItsLineAndTheCure) {
+// These mistakes are typical of users who do not know TOML, or who paste text from a web page.
+TEST_F(ConfigFile, SyntaxErrorReportsTheLineAndHowToFixIt) {
   const std::pair<const char*, const char*> cases[] = {
       {"data = /var/lib/parley", "\"data\" must be a text in quotes"},
       {"client = 127.0.0.1:7700", "\"client\" must be a text in quotes"},
@@ -120,7 +120,7 @@ TEST_F(ConfigFile, WhatIsNoTomlIsNamedWithItsLineAndTheCure) {
   }
 }
 
-TEST_F(ConfigFile, WhatAFlagWouldRefuseIsToldWithItsLineAndKey) {
+TEST_F(ConfigFile, InvalidValueIsReportedWithItsLineAndKey) {
   const std::pair<const char*, const char*> cases[] = {
       {"client = \"127.0.0.1\"", "line 2: client: \"127.0.0.1\""},
       {"cluster = \"1=127.0.0.1:7701,1=127.0.0.1:7711\"", "line 2: cluster: node 1 is named twice"},
@@ -138,7 +138,7 @@ TEST_F(ConfigFile, WhatAFlagWouldRefuseIsToldWithItsLineAndKey) {
   }
 }
 
-TEST_F(ConfigFile, IsReadAsEditorsSaveIt) {
+TEST_F(ConfigFile, AcceptsBomAndAnyLineEndingButOnlyUtf8) {
   for (const char* text : {"\xef\xbb\xbfid = 2\r\ndata = \"x\"\r\n", "id = 2\rdata = \"x\"\r",
                            "id = 2\r\n\r\ndata = \"x\"", "\n\n  id = 2  \n\tdata = \"x\"\n"}) {
     const auto settings = read_config_file(write(text));
@@ -154,14 +154,14 @@ TEST_F(ConfigFile, IsReadAsEditorsSaveIt) {
               HasSubstr("not UTF-8; save it as UTF-8"));
 }
 
-// A copy that failed must not found a cluster of one.
-TEST_F(ConfigFile, ThatSetsNothingIsRefused) {
+// A file that is empty because copying it failed must not bootstrap a single-node cluster.
+TEST_F(ConfigFile, RejectsFileWithoutSettings) {
   for (const char* text : {"", "\n\n", " \t\r\n", "# id = 2\n", "\xef\xbb\xbf"}) {
     EXPECT_THAT(mistake(text), HasSubstr("sets nothing")) << text;
   }
 }
 
-TEST_F(ConfigFile, MustBeAFile) {
+TEST_F(ConfigFile, PathMustBeARegularFile) {
   const auto error_of = [](const char* path) {
     const auto settings = read_config_file(path);
     return settings ? std::string() : settings.error();

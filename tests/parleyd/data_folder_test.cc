@@ -1,4 +1,5 @@
-// --reset: only what a node keeps is removed.
+// Tests emptying a data folder (--reset), which must delete only the node's own files. Also tests setting a
+// folder aside, and the warning about network file systems.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 #include <unistd.h>
@@ -30,7 +31,7 @@ class DataFolder : public ::testing::Test {
 
 constexpr const char* kSegment = "log/00000000000000000001.log";
 
-TEST_F(DataFolder, IsEmptiedOfWhatANodeKeeps) {
+TEST_F(DataFolder, ResetDeletesTheNodesFiles) {
   for (const char* name :
        {kSegment, "state.db", "state.db-wal", "state.db-shm", "state.db.of-lost-log-1", "state-2.db",
         "state-2.db.of-lost-log-0", "copy-7.db", "incoming.db", "removed", "admin.sock"}) {
@@ -43,8 +44,8 @@ TEST_F(DataFolder, IsEmptiedOfWhatANodeKeeps) {
   EXPECT_TRUE(fs::is_empty(path_));
 }
 
-// The root of a volume of its own, or a folder that somebody has looked into.
-TEST_F(DataFolder, IsEmptiedBesideWhatFileSystemsAndDesktopsPutThere) {
+// Such files appear if the folder is the root of a volume, or has been opened in a file manager.
+TEST_F(DataFolder, ResetKeepsFilesOfFileSystemsAndDesktops) {
   put("state.db");
   put(kSegment);
   const std::vector<std::string> theirs = {".DS_Store",     "._state.db",         ".Trash-1000",
@@ -62,7 +63,7 @@ TEST_F(DataFolder, IsEmptiedBesideWhatFileSystemsAndDesktopsPutThere) {
   }
 }
 
-TEST_F(DataFolder, ADiskOfItsOwnForFilesIsEmptiedAndStays) {
+TEST_F(DataFolder, ResetEmptiesALinkedBlobFolderButKeepsTheLink) {
   fs::create_directories(path_ / ".snapshot/disk/0a");
   fs::create_directory(path_ / ".snapshot/disk/lost+found");
   fs::create_directory_symlink(".snapshot/disk", path_ / "blobs");
@@ -76,7 +77,7 @@ TEST_F(DataFolder, ADiskOfItsOwnForFilesIsEmptiedAndStays) {
   EXPECT_TRUE(fs::is_empty(path_ / ".snapshot/disk"));
 }
 
-TEST_F(DataFolder, IsLeftAloneWhereItHoldsAnythingElse) {
+TEST_F(DataFolder, ResetDeletesNothingIfTheFolderHasUnknownFiles) {
   put("state.db");
   put(kSegment);
   for (const char* name : {"thesis.tex", "log/thesis.log"}) {
@@ -90,7 +91,7 @@ TEST_F(DataFolder, IsLeftAloneWhereItHoldsAnythingElse) {
   }
 }
 
-TEST_F(DataFolder, IsLeftAloneWhileAnotherProcessWorksOnIt) {
+TEST_F(DataFolder, ResetDeletesNothingWhileAnotherProcessHoldsTheLock) {
   put("state.db");
   put(kSegment);
   auto lock = files_->lock_folder(path_ / "log");
@@ -104,7 +105,7 @@ TEST_F(DataFolder, IsLeftAloneWhileAnotherProcessWorksOnIt) {
   EXPECT_TRUE(empty());
 }
 
-TEST_F(DataFolder, KeepsEverythingThatIsSetAside) {
+TEST_F(DataFolder, SettingAsideKeepsAllFiles) {
   fs::create_directories(path_ / "blobs/0a");
   const std::vector<std::string> names = {kSegment, "state.db", "state.db-wal", "blobs/0a/0a1b"};
   for (const std::string& name : names) {
@@ -125,9 +126,9 @@ TEST_F(DataFolder, KeepsEverythingThatIsSetAside) {
   }
 }
 
-TEST_F(DataFolder, MayBeMissing) { EXPECT_TRUE(empty_data_folder(*files_, path_ / "absent")); }
+TEST_F(DataFolder, ResetAcceptsAMissingFolder) { EXPECT_TRUE(empty_data_folder(*files_, path_ / "absent")); }
 
-TEST_F(DataFolder, ThatOtherMachinesMayHaveIsToldButNotRefused) {
+TEST_F(DataFolder, NetworkFileSystemCausesOnlyAWarning) {
   constexpr std::uint64_t kNfs = 0x6969;
   constexpr std::uint64_t kExt4 = 0xef53;
   EXPECT_THAT(shared_folder_warning("/srv/parley", kNfs).value_or(""),

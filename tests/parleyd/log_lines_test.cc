@@ -1,4 +1,5 @@
-// stderr as a program has it: the lines' looks, the last ones before it ends, and a pipe that nobody reads.
+// Tests parleyd's logging to stderr: the format of a line, flushing before the process ends, and the
+// behaviour when stderr is a full pipe.
 #include "parleyd/log_lines.h"
 
 #include <fcntl.h>
@@ -26,7 +27,7 @@ using testing::Pipe;
 
 constexpr const char* kTime = "[0-9]{4}-[0-9]{2}-[0-9]{2} [0-9]{2}:[0-9]{2}:[0-9]{2}\\.[0-9]{3} ";
 
-TEST(LogLines, HaveTimeAndLevel) {
+TEST(Logging, LinesStartWithTimeAndLevel) {
   Pipe pipe;
   const auto logger = make_logger(make_log_writer(pipe.writing()));
   logger->info("{} is here", 7);
@@ -36,7 +37,7 @@ TEST(LogLines, HaveTimeAndLevel) {
   EXPECT_THAT(pipe.read_until("there\n"), MatchesRegex(std::string(kTime) + "warning there\n"));
 }
 
-TEST(LogLines, ThatWereLostAreTold) {
+TEST(Logging, ReportsDroppedLines) {
   constexpr int kBound = 8'192;
   Pipe pipe;
   pipe.fill();
@@ -82,28 +83,28 @@ TEST(LogLines, ThatWereLostAreTold) {
   ::_exit(file > STDERR_FILENO && ::write(STDERR_FILENO, "x", 1) < 0 ? 0 : 1);
 }
 
-TEST(LogLinesDeathTest, AnErrorComesOutBeforeTheProgramEnds) {
+TEST(LoggingDeathTest, ErrorIsWrittenBeforeTheProcessExits) {
   EXPECT_EXIT(fail_to_start(), ExitedWithCode(3), "error   cannot start");
 }
 
-TEST(LogLinesDeathTest, TheProgramEndsWithAFullPipeAsWell) {
+TEST(LoggingDeathTest, ProcessExitsEvenIfStderrIsBlocked) {
   Pipe pipe;
   pipe.fill();
   EXPECT_EXIT(fail_with_stderr_at(pipe.writing()), ExitedWithCode(3), "");
 }
 
-TEST(LogLinesDeathTest, WhatWasLoggedComesOutBeforeABrokenInvariantStopsTheProgram) {
+TEST(LoggingDeathTest, LinesAreWrittenBeforeABrokenInvariantAborts) {
   EXPECT_EXIT(stop_with_stderr_at(STDERR_FILENO), KilledBySignal(SIGABRT),
               "info    before\n.*critical broken\nparley: stopped, a broken invariant: broken");
 }
 
-TEST(LogLinesDeathTest, ABrokenInvariantStopsTheProgramWithAFullPipeAsWell) {
+TEST(LoggingDeathTest, BrokenInvariantAbortsEvenIfStderrIsBlocked) {
   Pipe pipe;
   pipe.fill();
   EXPECT_EXIT(stop_with_stderr_at(pipe.writing()), KilledBySignal(SIGABRT), "");
 }
 
-TEST(LogLinesDeathTest, ClosedStandardFilesAreNotTheNextOnes) {
+TEST(LoggingDeathTest, ClosedStandardDescriptorsAreNotReused) {
   EXPECT_EXIT(open_a_file_without_standard_files(), ExitedWithCode(0), "");
 }
 

@@ -1,4 +1,5 @@
-// Lines on their way to somebody who does not read: nobody who logs waits, and what is lost is told.
+// Tests StderrLogWriter, mostly with a pipe that is not being read. Logging must never block, and dropped
+// lines must be reported.
 #include "parleyd/log_writer.h"
 
 #include <fcntl.h>
@@ -47,8 +48,8 @@ std::string first_lines(int count) {
   return text;
 }
 
-// What comes before it is told that `lost` lines were lost: in one line or more, by how late the writer came
-// to the queue while they were pushed.
+// Reads until `dropped` lines have been reported as dropped, and returns the lines before the first report.
+// The total may be spread over several reports, depending on when the writer thread ran.
 std::string read_until_lost(Pipe& pipe, std::uint64_t lost) {
   std::string before;
   std::uint64_t told = 0;
@@ -71,7 +72,7 @@ std::string read_until_lost(Pipe& pipe, std::uint64_t lost) {
   return before;
 }
 
-TEST(LogWriter, NobodyWaitsForAReaderAndWhatIsLostIsToldInItsPlace) {
+TEST(StderrLogWriter, NeverBlocksAndReportsDroppedLinesInOrder) {
   Pipe pipe;
   pipe.fill();
   const auto writer = writer_to(pipe.writing(), 100, 10'000'000);
@@ -84,18 +85,18 @@ TEST(LogWriter, NobodyWaitsForAReaderAndWhatIsLostIsToldInItsPlace) {
   EXPECT_EQ(pipe.read_until("again\n"), "again\n");
 }
 
-TEST(LogWriter, BytesAreBoundedToo) {
+TEST(StderrLogWriter, LimitsQueuedBytes) {
   Pipe pipe;
   pipe.fill();
   const auto writer = writer_to(pipe.writing(), 100, 5 * numbered(0).size());
   for (int number = 0; number < 8; ++number) {
     writer->push(numbered(number));
   }
-  writer->push("\n");  // would find room, but the lines before it did not
+  writer->push("\n");  // This line would fit, but it is dropped because the lines before it were.
   EXPECT_EQ(read_until_lost(pipe, 4), first_lines(5));
 }
 
-TEST(LogWriter, ALineThatIsTooLongForTheQueueIsLostAlone) {
+TEST(StderrLogWriter, DropsOnlyTheLineThatExceedsTheQueue) {
   Pipe pipe;
   const auto writer = writer_to(pipe.writing(), 100, 10);
   writer->push(std::string(11, 'x'));
@@ -105,8 +106,8 @@ TEST(LogWriter, ALineThatIsTooLongForTheQueueIsLostAlone) {
   EXPECT_EQ(pipe.read_until("short\n"), "short\n");
 }
 
-TEST(LogWriter, EveryThreadsLinesComeInOrderAndTheEndWritesAllThatWaits) {
-  constexpr int kLines = 4'000;  // of each thread: more than a pipe holds
+TEST(StderrLogWriter, KeepsEachThreadsOrderAndFlushesOnStop) {
+  constexpr int kLines = 4'000;  // For each thread. The total exceeds the capacity of a pipe.
   Pipe pipe;
   auto read = std::async(std::launch::async, [&] { return pipe.read_until_closed(); });
   auto writer = writer_to(pipe);
@@ -133,7 +134,7 @@ TEST(LogWriter, EveryThreadsLinesComeInOrderAndTheEndWritesAllThatWaits) {
   EXPECT_EQ(next, (std::array<int, 4>{kLines, kLines, kLines, kLines}));
 }
 
-TEST(LogWriter, TheEndLeavesAThreadBehindThatNobodyReadsFrom) {
+TEST(StderrLogWriter, StopAbandonsABlockedWriterThread) {
   Pipe pipe;
   pipe.fill();
   {
@@ -142,11 +143,11 @@ TEST(LogWriter, TheEndLeavesAThreadBehindThatNobodyReadsFrom) {
     EXPECT_FALSE(writer->end(10ms));
     writer->push("too late\n");
   }
-  pipe.close_writing();  // the thread has its own
+  pipe.close_writing();  // The writer thread has its own duplicate of the descriptor.
   EXPECT_EQ(pipe.read_until_closed(), "left behind\n");
 }
 
-TEST(LogWriter, SaysWhetherEverythingIsWritten) {
+TEST(StderrLogWriter, ReportsWhetherAllLinesAreWritten) {
   Pipe pipe;
   const auto writer = writer_to(pipe);
   EXPECT_TRUE(writer->wait_until_written(0ms)) << "nothing was pushed";
@@ -160,7 +161,7 @@ TEST(LogWriter, SaysWhetherEverythingIsWritten) {
   EXPECT_TRUE(writer->wait_until_written(kLogPatience));
 }
 
-TEST(LogWriter, APipeThatSomebodyMadeNonBlockingLosesNothing) {
+TEST(StderrLogWriter, LosesNothingOnANonBlockingPipe) {
   Pipe pipe;
   pipe.fill();
   pipe.set_blocking(false);
@@ -171,7 +172,7 @@ TEST(LogWriter, APipeThatSomebodyMadeNonBlockingLosesNothing) {
   EXPECT_EQ(pipe.read_until(numbered(999)), first_lines(1'000));
 }
 
-TEST(LogWriter, AFileThatCannotBeWrittenHoldsUpNothing) {
+TEST(StderrLogWriter, UnwritableFileDoesNotBlock) {
   const int full_disk = ::open("/dev/full", O_WRONLY | O_CLOEXEC);
   ASSERT_GE(full_disk, 0);
   for (const int file : {full_disk, -1}) {

@@ -1,4 +1,4 @@
-// Flags of parleyd: defaults, what is refused and how.
+// Tests parleyd's command-line flags: their defaults, the values that are rejected, and the error messages.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -22,7 +22,7 @@ std::string mistake(const std::vector<std::string>& arguments) {
   return options.error().text;
 }
 
-TEST(Options, WithoutFlagsANodeIsAClusterOfItsOwn) {
+TEST(Options, DefaultsToASingleNodeCluster) {
   const auto options = parse_options({});
   ASSERT_TRUE(options) << options.error().text;
   EXPECT_EQ(options->id, base::NodeId(1));
@@ -36,7 +36,7 @@ TEST(Options, WithoutFlagsANodeIsAClusterOfItsOwn) {
   EXPECT_TRUE(exposed_addresses(*options).empty());
 }
 
-TEST(Options, TheListGivesThePeerAddressUnlessToldOtherwise) {
+TEST(Options, PeerAddressDefaultsToTheClusterListEntry) {
   const std::vector<std::string> list = {"--id", "2", "--cluster",
                                          "2=127.0.0.1:20,1=127.0.0.1:10,3=127.0.0.1:30"};
   const auto listed = parse_options(list);
@@ -51,7 +51,7 @@ TEST(Options, TheListGivesThePeerAddressUnlessToldOtherwise) {
   EXPECT_EQ(behind->advertise_peer.port, 20) << "the others find it where the list says";
 }
 
-TEST(Options, AddressesAreChecked) {
+TEST(Options, RejectsInvalidAddresses) {
   EXPECT_THAT(mistake({"--client", "http://127.0.0.1:7700/"}),
               AllOf(HasSubstr("--client"), HasSubstr("127.0.0.1:7700")));
   EXPECT_THAT(mistake({"--peer", "127.0.0.1"}), AllOf(HasSubstr("--peer"), HasSubstr("port")));
@@ -60,7 +60,7 @@ TEST(Options, AddressesAreChecked) {
   EXPECT_THAT(mistake({"--cluster", "1=tcp://127.0.0.1:7701"}), HasSubstr("scheme"));
 }
 
-TEST(Options, TheListIsChecked) {
+TEST(Options, RejectsInvalidClusterLists) {
   EXPECT_THAT(mistake({"--cluster", "127.0.0.1:7701"}), HasSubstr("ID=HOST:PORT"));
   EXPECT_THAT(mistake({"--cluster", "0=127.0.0.1:7701"}), HasSubstr("ID=HOST:PORT"));
   EXPECT_THAT(mistake({"--cluster", " , "}), HasSubstr("names no node"));
@@ -74,7 +74,7 @@ TEST(Options, TheListIsChecked) {
   EXPECT_THAT(mistake({"--cluster", "1=127.0.0.1:1,2=0.0.0.0:2"}), HasSubstr("0.0.0.0:2"));
 }
 
-TEST(Options, TheOthersAreNamed) {
+TEST(Options, DescribesTheAwaitedNodes) {
   const auto others = [](const char* list) {
     return describe_others(*parse_options({"--id", "2", "--cluster", list}));
   };
@@ -82,7 +82,7 @@ TEST(Options, TheOthersAreNamed) {
   EXPECT_EQ(others("2=127.0.0.1:2,3=127.0.0.1:3"), "node 3");
 }
 
-TEST(Options, TheListIsTakenAsPeopleTypeIt) {
+TEST(Options, ClusterListToleratesWhitespaceAndLeadingZeros) {
   const auto plain = parse_options({"--cluster", "1=127.0.0.1:7701,2=127.0.0.1:7711"});
   ASSERT_TRUE(plain) << plain.error().text;
   for (const char* list :
@@ -95,7 +95,7 @@ TEST(Options, TheListIsTakenAsPeopleTypeIt) {
   EXPECT_THAT(mistake({"--cluster", "1=127.0.0.1:7701 2=127.0.0.1:7711"}), HasSubstr("space"));
 }
 
-TEST(Options, ANodesNumberIsDecimal) {
+TEST(Options, NodeIdMustBeADecimalNumberInRange) {
   const std::pair<const char*, std::uint32_t> numbers[] = {{"010", 10}, {"08", 8},    {"01", 1},
                                                            {"+1", 1},   {" 12 ", 12}, {"1000000", 1'000'000}};
   for (const auto& [text, number] : numbers) {
@@ -111,7 +111,7 @@ TEST(Options, ANodesNumberIsDecimal) {
   }
 }
 
-TEST(Options, ThePortOfClientsOrBrowsersInTheListIsNamedAsWhatItIs) {
+TEST(Options, RejectsClientOrHttpPortInTheClusterList) {
   const std::string two = "1=127.0.0.1:7700,2=127.0.0.1:7710";
   EXPECT_THAT(mistake({"--cluster", two}),
               AllOf(HasSubstr("--cluster: 127.0.0.1:7700"), HasSubstr("--client")));
@@ -120,20 +120,21 @@ TEST(Options, ThePortOfClientsOrBrowsersInTheListIsNamedAsWhatItIs) {
               HasSubstr("(--client)"));
   EXPECT_THAT(mistake({"--cluster", "1=127.0.0.1:8080,2=127.0.0.1:8081"}), HasSubstr("(--http)"));
   EXPECT_THAT(mistake({"--cluster", "1=127.0.0.1:7700"}), HasSubstr("(--client)"));
-  // Behind a port forward the others may find this node where its clients do inside.
+  // With port forwarding, peers may reach this node at an external port whose number equals its local client
+  // port. The list is therefore accepted if --advertise-peer names another address.
   EXPECT_TRUE(
       parse_options({"--cluster", two, "--peer", "127.0.0.1:7701", "--advertise-peer", "10.0.0.1:7701"}));
 }
 
-// Nobody calls it there: such a node has run well.
-TEST(Options, ANodeAloneIsOnlyWarnedOfThePortOfItsClients) {
+// No peer connects to a single node, so the wrong port does no harm.
+TEST(Options, ClientPortInASingleNodeListIsOnlyAWarning) {
   const auto alone = parse_options({"--cluster", "1=127.0.0.1:7700", "--peer", "127.0.0.1:7701"});
   ASSERT_TRUE(alone) << alone.error().text;
   EXPECT_THAT(wrong_port_in_cluster(*alone).value_or(""), HasSubstr("(--client)"));
   EXPECT_FALSE(wrong_port_in_cluster(*parse_options({})));
 }
 
-TEST(Options, AnAddressThatEveryMachineHasForItselfIsTold) {
+TEST(Options, WarnsOfLoopbackAddressesInAMultiMachineList) {
   const auto warning = [](const std::string& list) {
     const auto options = parse_options({"--insecure", "--peer", "192.0.2.1:7701", "--cluster", list});
     return unreachable_in_cluster(*options, [](const std::string& host) { return host == "this-host"; })
@@ -146,8 +147,8 @@ TEST(Options, AnAddressThatEveryMachineHasForItselfIsTold) {
   EXPECT_EQ(warning("1=127.0.0.1:7701,2=127.0.0.1:7711"), "") << "all on one machine";
 }
 
-// A variable of a script or of a unit file that is not set: it must not found a cluster of one.
-TEST(Options, AnEmptyValueIsNoValue) {
+// An unset variable in a script or a systemd unit must not cause the node to bootstrap a single-node cluster.
+TEST(Options, RejectsEmptyValues) {
   for (const char* flag :
        {"--config", "--data", "--client", "--peer", "--http", "--cluster", "--advertise-client",
         "--advertise-peer", "--advertise-http", "--join", "--priority"}) {
@@ -158,13 +159,13 @@ TEST(Options, AnEmptyValueIsNoValue) {
   }
 }
 
-TEST(Options, OneAddressIsOfOnePurpose) {
+TEST(Options, RejectsTheSameAddressForTwoListeners) {
   EXPECT_THAT(mistake({"--client", "127.0.0.1:7701"}),
               AllOf(HasSubstr("--client"), HasSubstr("--peer"), HasSubstr("127.0.0.1:7701")));
   EXPECT_THAT(mistake({"--http", "127.0.0.1:7700"}), HasSubstr("127.0.0.1:7700"));
 }
 
-TEST(Options, WhatStandsTwiceIsNoList) {
+TEST(Options, RejectsRepeatedClusterOrAdvertiseFlagButNotRepeatedData) {
   EXPECT_THAT(mistake({"--id", "2", "--cluster", "1=127.0.0.1:10", "--cluster", "2=127.0.0.1:20"}),
               HasSubstr("--cluster is given 2 times; write one list"));
   EXPECT_THAT(mistake({"--advertise-http", "https://a.example", "--advertise-http", "https://b.example"}),
@@ -172,12 +173,12 @@ TEST(Options, WhatStandsTwiceIsNoList) {
   EXPECT_TRUE(parse_options({"--data", "one", "--data", "two"})) << "a script's, and that of who calls it";
 }
 
-TEST(Options, AHomeIsNamedWhole) {
+TEST(Options, RejectsUnexpandedTildeInPath) {
   EXPECT_THAT(mistake({"--data", "~/parley"}), AllOf(HasSubstr("--data"), HasSubstr("write the whole path")));
   EXPECT_TRUE(parse_options({"--data", "/srv/~old"}));
 }
 
-TEST(Options, AnotherPortThanTheListedOneIsTold) {
+TEST(Options, WarnsIfPeerPortDiffersFromTheClusterList) {
   const std::vector<std::string> list = {"--cluster", "1=127.0.0.1:10,2=127.0.0.1:20", "--peer"};
   const auto with = [&list](std::vector<std::string> more) {
     more.insert(more.begin(), list.begin(), list.end());
@@ -190,7 +191,7 @@ TEST(Options, AnotherPortThanTheListedOneIsTold) {
   EXPECT_EQ(with({"127.0.0.1:11", "--advertise-peer", "127.0.0.1:11"}), "");
 }
 
-TEST(Options, WhatOthersCanReachNeedsInsecure) {
+TEST(Options, NonLoopbackAddressWithoutTlsNeedsInsecure) {
   EXPECT_THAT(mistake({"--client", "192.0.2.1:7700"}), HasSubstr("--insecure"));
   EXPECT_THAT(mistake({"--peer", "192.0.2.1:7701"}), HasSubstr("--insecure"));
   EXPECT_THAT(mistake({"--http", "192.0.2.1:8080"}), HasSubstr("--insecure"));
@@ -199,7 +200,7 @@ TEST(Options, WhatOthersCanReachNeedsInsecure) {
   EXPECT_EQ(exposed_addresses(*allowed), (std::vector<base::Address>{{"192.0.2.1", 7700}}));
 }
 
-TEST(Options, EveryAddressIsNoAddressForOthers) {
+TEST(Options, WildcardAddressNeedsAnAdvertisedAddress) {
   EXPECT_THAT(mistake({"--client", "0.0.0.0:7700", "--insecure"}), HasSubstr("--advertise-client"));
   EXPECT_THAT(mistake({"--http", "0.0.0.0:8080", "--insecure"}), HasSubstr("--advertise-http"));
   const auto named =
@@ -208,7 +209,7 @@ TEST(Options, EveryAddressIsNoAddressForOthers) {
   EXPECT_EQ(named->advertise_client.host, "192.0.2.1");
 }
 
-TEST(Options, EveryAddressHasManySpellings) {
+TEST(Options, RecognizesEverySpellingOfTheWildcardAddress) {
   for (const std::string every : {"*:8080", ":8080", "[::]:8080", "0:8080", "[0::0]:8080"}) {
     EXPECT_THAT(mistake({"--http", every, "--insecure"}), HasSubstr("--advertise-http")) << every;
     EXPECT_THAT(mistake({"--client", every, "--insecure"}), HasSubstr("--advertise-client")) << every;
@@ -222,7 +223,7 @@ TEST(Options, EveryAddressHasManySpellings) {
   EXPECT_THAT(mistake({"--peer", "::1:7701"}), HasSubstr("\"::1:7701\" is not an address: an IPv6 host"));
 }
 
-TEST(Options, BrowsersMayBeToldAUrl) {
+TEST(Options, AdvertiseHttpAcceptsAUrl) {
   const auto url = parse_options({"--advertise-http", "https://example.org/chat"});
   ASSERT_TRUE(url) << url.error().text;
   EXPECT_EQ(base::url_of(url->advertise_http), "https://example.org/chat/");
@@ -235,7 +236,7 @@ TEST(Options, BrowsersMayBeToldAUrl) {
   EXPECT_THAT(mistake({"--advertise-http", "http://0.0.0.0:8080"}), HasSubstr("--advertise-http"));
 }
 
-TEST(Options, HelpShowsWhatWorks) {
+TEST(Options, HelpListsTheFlags) {
   const auto help = parse_options({"--help"});
   ASSERT_FALSE(help);
   EXPECT_EQ(help.error().exit_code, 0);
@@ -246,7 +247,7 @@ TEST(Options, HelpShowsWhatWorks) {
   }
 }
 
-TEST(Options, TextsAreTakenAsTheyStand) {
+TEST(Options, TextValuesAreTakenLiterally) {
   for (const char* folder : {"[a,b]", "a b", "a=b", "a,b", "\"x\"", "{x}"}) {
     const auto options = parse_options({"--data", folder});
     ASSERT_TRUE(options) << options.error().text;
@@ -254,7 +255,7 @@ TEST(Options, TextsAreTakenAsTheyStand) {
   }
 }
 
-TEST(Options, ANodeThatJoinsFoundsNothing) {
+TEST(Options, JoiningNodeHasNoBootstrapList) {
   const auto options = parse_options(
       {"--id", "4", "--peer", "127.0.0.1:7731", "--join", "127.0.0.1:7701, 127.0.0.1:7711,127.0.0.1:7701"});
   ASSERT_TRUE(options) << options.error().text;
@@ -264,7 +265,7 @@ TEST(Options, ANodeThatJoinsFoundsNothing) {
   EXPECT_EQ(describe_others(*options), "the cluster at 127.0.0.1:7701, 127.0.0.1:7711 to take it in");
 }
 
-TEST(Options, WhatCannotBeJoinedIsRefused) {
+TEST(Options, RejectsInvalidJoinAddresses) {
   const auto join = [](const char* addresses, std::vector<std::string> more = {"--id", "4"}) {
     more.insert(more.end(), {"--join", addresses});
     return mistake(more);
@@ -286,8 +287,8 @@ TEST(Options, WhatCannotBeJoinedIsRefused) {
               HasSubstr("--join is given 2 times; write one list"));
 }
 
-// The default of --peer is there for this machine alone, and the cluster has to call back.
-TEST(Options, WhoIsJoinedMustFindThisNode) {
+// The cluster has to connect back to the joining node, but the default --peer is a loopback address.
+TEST(Options, JoiningARemoteClusterNeedsAReachablePeerAddress) {
   EXPECT_THAT(
       mistake({"--id", "4", "--join", "192.0.2.1:7701"}),
       AllOf(HasSubstr("192.0.2.1:7701 cannot reach this one at 127.0.0.1:7701"), HasSubstr("--peer")));
@@ -305,7 +306,7 @@ TEST(Options, APriorityIsANumberUpTo1000) {
   }
 }
 
-TEST(Options, UnknownFlagsAndLeftOversAreMistakes) {
+TEST(Options, RejectsUnknownFlagsAndExtraArguments) {
   EXPECT_THAT(mistake({"--clinet", "127.0.0.1:1"}),
               AllOf(HasSubstr("--clinet"), HasSubstr("mean --client?")));
   EXPECT_THAT(mistake({"-data", "x"}), HasSubstr("mean --data?"));

@@ -1,4 +1,5 @@
-// Pipe: one whose other end the test reads, when it likes. Owned by: a test. One thread writes, one reads.
+// Pipe wraps a POSIX pipe whose reading end the test controls, so that the test can simulate a blocked
+// stderr. One thread may write while another reads.
 #pragma once
 
 #include <fcntl.h>
@@ -20,7 +21,7 @@ class Pipe {
  public:
   Pipe() {
     base::ensure(::pipe2(ends_.data(), O_CLOEXEC) == 0, "a pipe can be made");
-    std::signal(SIGPIPE, SIG_IGN);  // of who writes once the test is over
+    std::signal(SIGPIPE, SIG_IGN);  // A writer thread may still write after the test has closed the pipe.
   }
   ~Pipe() {
     ::close(ends_[0]);
@@ -37,7 +38,7 @@ class Pipe {
     }
   }
 
-  // Until not one byte more goes in. What is read later comes without what this has put in.
+  // Writes filler bytes until the pipe is full. The read methods skip these bytes.
   void fill() {
     const std::string page(4096, '.');
     set_blocking(false);
@@ -55,7 +56,8 @@ class Pipe {
     ::fcntl(writing(), F_SETFL, blocking ? flags & ~O_NONBLOCK : flags | O_NONBLOCK);
   }
 
-  // What comes until it ends with `last`, until nobody can write any more, or for two minutes without a byte.
+  // Reads until the text ends with `suffix`, all writing ends are closed, or no byte arrives for two minutes.
+  // Returns the text.
   std::string read_until(std::string_view last) {
     constexpr int kPatience_ms = 120'000;
     std::string text;

@@ -1,4 +1,4 @@
-// Accounts and sessions through the service: outcomes, errors and what they tell.
+// Tests the service's methods for accounts and sessions, including what their errors reveal.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -24,7 +24,7 @@ v1::GetAccountRequest look_up(const std::string& name) {
   return request;
 }
 
-TEST(Accounts, CreateGivesAnAccountAndASession) {
+TEST(Accounts, CreateAccountReturnsAnAccountAndASession) {
   Api api;
   v1::CreateAccountRequest request;
   request.set_name("Alice");
@@ -42,7 +42,7 @@ TEST(Accounts, CreateGivesAnAccountAndASession) {
   EXPECT_EQ(found->as_of().cluster_id().size(), 32U);
 }
 
-TEST(Accounts, ATakenNameIsRefusedForGood) {
+TEST(Accounts, TakenNameIsAFinalRefusal) {
   Api api;
   (void)api.create("alice");
   v1::CreateAccountRequest request;
@@ -55,7 +55,7 @@ TEST(Accounts, ATakenNameIsRefusedForGood) {
   EXPECT_TRUE(again.error().is_final());
 }
 
-TEST(Accounts, AnUnknownNameAndAWrongPasswordGetOneAndTheSameError) {
+TEST(Accounts, UnknownNameAndWrongPasswordGetTheSameError) {
   Api api;
   (void)api.create("alice");
   const auto unknown = api.call<v1::LogInResponse>(log_in_request("bob", "password one"));
@@ -66,7 +66,7 @@ TEST(Accounts, AnUnknownNameAndAWrongPasswordGetOneAndTheSameError) {
   EXPECT_EQ(wrong.error().code, base::Code::unauthenticated);
 }
 
-TEST(Accounts, LogInOpensASessionOfItsOwn) {
+TEST(Accounts, LogInOpensASeparateSession) {
   Api api;
   const User alice = api.create("alice");
   const auto second = api.call<v1::LogInResponse>(log_in_request("Alice", alice.password));
@@ -80,7 +80,7 @@ TEST(Accounts, LogInOpensASessionOfItsOwn) {
   EXPECT_TRUE(api.call<v1::GetAccountResponse>(look_up("alice"), "Bearer " + second->token()));
 }
 
-TEST(Accounts, ALoggedOutSessionWritesNothingEvenWhereItIsKnown) {
+TEST(Accounts, LoggedOutSessionCannotWriteEvenIfItWasCached) {
   Api api;
   const User alice = api.create("alice");
   (void)api.send(alice, "alice", "known here now");
@@ -108,7 +108,7 @@ TEST(Accounts, ChangingThePasswordEndsTheOtherSessions) {
   EXPECT_TRUE(api.call<v1::LogInResponse>(log_in_request("alice", "password two")));
 }
 
-TEST(Accounts, AWrongPasswordChangesAndDeletesNothing) {
+TEST(Accounts, WrongPasswordCannotChangeThePasswordOrDeleteTheAccount) {
   Api api;
   const User alice = api.create("alice");
   v1::ChangePasswordRequest change;
@@ -124,9 +124,9 @@ TEST(Accounts, AWrongPasswordChangesAndDeletesNothing) {
   EXPECT_TRUE(api.call<v1::LogInResponse>(log_in_request("alice", alice.password)));
 }
 
-TEST(Accounts, ADeletedNameIsAnotherAccountWhenItComesBack) {
+TEST(Accounts, ReusedNameBelongsToANewAccount) {
   Api api;
-  const User bob = api.create("bob");  // the admin
+  const User bob = api.create("bob");  // The first account becomes the admin.
   const User alice = api.create("alice");
   (void)api.send(bob, "alice", "for the first alice");
   v1::DeleteAccountRequest remove;
@@ -140,7 +140,7 @@ TEST(Accounts, ADeletedNameIsAnotherAccountWhenItComesBack) {
   const auto inbox = api.call<v1::ListMessagesResponse>(v1::ListMessagesRequest(), second.authorization());
   ASSERT_TRUE(inbox);
   EXPECT_EQ(inbox->messages_size(), 0);
-  // docs/testing.md, J21
+  // J21 in tests/scenarios.md: a reply to the deleted account must not reach the new account.
   v1::SendMessageRequest reply;
   reply.set_recipient("alice");
   reply.set_recipient_id(alice.id);
@@ -175,7 +175,7 @@ TEST(Accounts, ListsByGlobInPages) {
   EXPECT_EQ(other_query.error().field, "page_token");
 }
 
-TEST(Accounts, EveryCallButThoseThatLetInNeedsAToken) {
+TEST(Accounts, EveryUnaryMethodExceptLoginAndRegistrationNeedsAToken) {
   Api api;
   (void)api.create("alice");
   for (const auto& method : service::methods()) {
@@ -189,7 +189,7 @@ TEST(Accounts, EveryCallButThoseThatLetInNeedsAToken) {
       ASSERT_FALSE(refused) << method.name;
       if (refused.error().code == base::Code::invalid_argument ||
           (method.is_order && refused.error().code == base::Code::permission_denied)) {
-        continue;  // an empty request is none of its own; no token is good for changing the cluster
+        continue;  // The empty request is invalid for this method, or the method is only for operators.
       }
       EXPECT_EQ(refused.error().code, base::Code::unauthenticated)
           << method.name << " with " << authorization;
@@ -198,7 +198,7 @@ TEST(Accounts, EveryCallButThoseThatLetInNeedsAToken) {
   }
 }
 
-TEST(Accounts, ATokenWithOneOtherCharacterIsNoneOfThisCluster) {
+TEST(Accounts, RejectsTokenWithOneChangedCharacter) {
   Api api;
   const User alice = api.create("alice");
   for (std::size_t i = 0; i < alice.token.size(); ++i) {
@@ -211,9 +211,9 @@ TEST(Accounts, ATokenWithOneOtherCharacterIsNoneOfThisCluster) {
   EXPECT_TRUE(api.call<v1::GetAccountResponse>(look_up("alice"), "bEaReR " + alice.token));
 }
 
-// J4: log-in with the old password racing a change of password. A second node's service changes it
-// between the check of the old password and the apply of the log-in.
-TEST(Accounts, J4_LogInRacingAChangeOfPasswordIsRefusedAtApply) {
+// J4: a login with the old password races a password change. A second Service, which stands for another node,
+// makes the change.
+TEST(Accounts, J4_LogInRacingAPasswordChangeLeavesNoValidSession) {
   Api api;
   service::Service other(api.node, quick_options());
   const User alice = api.create("alice");
@@ -227,11 +227,11 @@ TEST(Accounts, J4_LogInRacingAChangeOfPasswordIsRefusedAtApply) {
              [&](const base::Result<std::string>& result) { changed.set_value(result.has_value()); });
   auto logged_in = api.begin("parley.v1.AccountService", "LogIn",
                              log_in_request("alice", alice.password).SerializeAsString());
-  // Both have read the old password's hash before either writes; the change's write was begun first or last.
+  // Both calls are now waiting. Once they are released, either write can be applied first.
   api.node.hold_answers(false);
   const auto session = logged_in.get();
   EXPECT_TRUE(changed.get_future().get());
-  // Whichever came first: no session that the old password opened lives on.
+  // In either order, no session that was opened with the old password remains valid.
   if (session) {
     v1::LogInResponse response;
     ASSERT_TRUE(response.ParseFromString(*session));
@@ -241,7 +241,7 @@ TEST(Accounts, J4_LogInRacingAChangeOfPasswordIsRefusedAtApply) {
   }
 }
 
-TEST(Accounts, J4_OfTwoRacingChangesOfPasswordOneWins) {
+TEST(Accounts, J4_ExactlyOneOfTwoRacingPasswordChangesSucceeds) {
   Api api;
   service::Service other(api.node, quick_options());
   const User alice = api.create("alice");
@@ -264,7 +264,7 @@ TEST(Accounts, J4_OfTwoRacingChangesOfPasswordOneWins) {
   EXPECT_EQ(second_won, api.call<v1::LogInResponse>(log_in_request("alice", "password three")).has_value());
 }
 
-TEST(Accounts, StatusIsForAnyAccount) {
+TEST(Accounts, AnyAccountCanGetTheStatus) {
   Api api;
   const User alice = api.create("alice");
   const auto status = api.call<v1::GetStatusResponse>(v1::GetStatusRequest(), alice.authorization());
@@ -277,7 +277,7 @@ TEST(Accounts, StatusIsForAnyAccount) {
   EXPECT_TRUE(status->writable());
 }
 
-TEST(Accounts, ANodeWithoutAClusterSaysSo) {
+TEST(Accounts, NodeIsUnavailableBeforeBootstrap) {
   Api api(quick_options(), false);
   const auto refused = api.call<v1::LogInResponse>(log_in_request("alice", "password one"));
   ASSERT_FALSE(refused);

@@ -1,5 +1,5 @@
-// Api: a Service on a LocalNode with a temporary folder, and calls to it by method name. For tests of service
-// and of what carries it. Owned by: the test. One thread.
+// Api runs a Service on a LocalNode in a temporary folder, and lets a test call the service's methods by
+// name. The tests of the service and of the layers above it use this class. Used only on the test's thread.
 #pragma once
 
 #include <gtest/gtest.h>
@@ -22,6 +22,7 @@
 
 namespace parley::test {
 
+// Creates a temporary folder, and deletes it with its contents on destruction.
 class TemporaryFolder {
  public:
   TemporaryFolder();
@@ -34,7 +35,7 @@ class TemporaryFolder {
   std::string path_;
 };
 
-// libsodium's least: tests make many passwords.
+// Returns options with libsodium's lowest password-hashing cost, because the tests hash many passwords.
 [[nodiscard]] service::ServiceOptions quick_options();
 
 struct User {
@@ -49,14 +50,15 @@ class Api {
  public:
   explicit Api(service::ServiceOptions options = quick_options(), bool founded = true);
 
-  // The answer of a unary method, as bytes.
+  // Starts a call to a unary method, and returns a future for the serialized response.
   [[nodiscard]] std::future<base::Result<std::string>> begin(
       std::string_view service, std::string_view method, std::string_view request,
       std::string authorization = {}, std::optional<node::Deadline> deadline = {}) const;
+  // Like start_call(), but waits for the response. Fails the test after 60 seconds.
   [[nodiscard]] base::Result<std::string> raw(std::string_view service, std::string_view method,
                                               std::string_view request, std::string authorization = {}) const;
 
-  // By the names of the request: CreateAccountRequest goes to CreateAccount.
+  // Calls the method that the request's type names, such as CreateAccount for CreateAccountRequest.
   template <class Response, class Request>
   [[nodiscard]] base::Result<Response> call(const Request& request,
                                             const std::string& authorization = {}) const {
@@ -71,7 +73,7 @@ class Api {
   }
 
   [[nodiscard]] User create(const std::string& name) const;
-  // The sent message.
+  // Sends a direct message, expects success, and returns the message.
   [[nodiscard]] v1::Message send(const User& from, const std::string& to, const std::string& body) const;
 
   template <class Request>
@@ -90,17 +92,18 @@ class Api {
   std::unique_ptr<service::Service> service;
 };
 
-// A fresh request_id by the node's time.
+// Returns a new request id that is based on the node's clock.
 [[nodiscard]] std::string fresh_request_id(const LocalNode& node);
 
-// What a stream brought, for waiting on.
+// Collects the responses of a stream, so that a test can wait for them. Once `max_unread` responses are
+// queued, send() fails, as it does for a slow client. Thread-safe.
 class Recorder : public service::ReplyStream {
  public:
   explicit Recorder(std::size_t max_unread = 1'000'000) : max_unread_(max_unread) {}
   [[nodiscard]] bool send(std::string message) override;
   void finish(const base::Error& why) override;
 
-  // Waits for the next response.
+  // Waits for the next response. Returns nullopt if the stream ends or 60 seconds pass first.
   template <class Response>
   [[nodiscard]] std::optional<Response> next() {
     const auto bytes = next_bytes();

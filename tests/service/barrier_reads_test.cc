@@ -1,5 +1,6 @@
-// BarrierReads against a node that answers when told: whoever shares a read with callers in a hurry is served
-// all the same, and nobody is forgotten.
+// Tests BarrierReads against a node that completes reads only on demand. Every caller must get a response,
+// and a caller with a long deadline must succeed even if it shares a read with callers whose deadlines
+// expire.
 #include "service/barrier_reads.h"
 
 #include <gmock/gmock.h>
@@ -21,7 +22,8 @@ using std::chrono::seconds;
 using ::testing::ElementsAre;
 using ::testing::IsEmpty;
 
-// Reads wait until step(), which answers the oldest; as a real node it fails one whose deadline has passed.
+// Queues reads. Each step() advances the clock and completes the oldest read. Like a real node, it fails the
+// read if the deadline has passed.
 class SteppedNode final : public node::ChatNode {
  public:
   [[nodiscard]] node::Deadline now() const { return now_; }
@@ -36,7 +38,7 @@ class SteppedNode final : public node::ChatNode {
       read.done(std::unexpected(base::refused(base::Code::deadline_exceeded, "DEADLINE_EXCEEDED", "late")),
                 {});
     } else {
-      read.done(nullptr, {});  // nobody here looks at the state
+      read.done(nullptr, {});  // These tests never use the reader.
     }
   }
 
@@ -68,7 +70,7 @@ class SteppedNode final : public node::ChatNode {
 
 class BarrierReadsTest : public ::testing::Test {
  protected:
-  // What each caller heard, in the order in which they were answered.
+  // Starts a read. When the read completes, its name and outcome are appended to outcomes_.
   void ask(const std::string& name, milliseconds patience) {
     reads_->read(
         node_.now() + patience, [this, name](const base::Result<chat::Reader*>& reader, const node::AsOf&) {
@@ -83,7 +85,7 @@ class BarrierReadsTest : public ::testing::Test {
   std::vector<std::string> answers_;
 };
 
-TEST_F(BarrierReadsTest, CallersInAHurryDoNotKeepAPatientOneWaiting) {
+TEST_F(BarrierReadsTest, ShortDeadlinesDoNotDelayACallerWithALongDeadline) {
   ask("first", seconds(10));
   ask("patient", seconds(10));
   for (int round = 0; round < 2; ++round) {
@@ -95,8 +97,9 @@ TEST_F(BarrierReadsTest, CallersInAHurryDoNotKeepAPatientOneWaiting) {
   EXPECT_EQ(node_.under_way(), 0U);
 }
 
-// Both have time left when the next read begins; it ends after the deadline of one.
-TEST_F(BarrierReadsTest, EachIsJudgedByItsOwnDeadline) {
+// "patient" and "hasty" both have time left when their shared read starts, but it ends after the deadline of
+// "hasty".
+TEST_F(BarrierReadsTest, EachCallerInABatchKeepsItsOwnDeadline) {
   ask("first", seconds(10));
   ask("patient", seconds(10));
   ask("hasty", milliseconds(8));
@@ -106,8 +109,8 @@ TEST_F(BarrierReadsTest, EachIsJudgedByItsOwnDeadline) {
   EXPECT_THAT(take_answers(), ElementsAre("patient: served", "hasty: DEADLINE_EXCEEDED"));
 }
 
-// A read that hangs is begun again for who can still wait; who cannot is told so, and is not taken along.
-TEST_F(BarrierReadsTest, ABatchThatRunsOutIsBegunAgainForWhoCanStillWait) {
+// When a read times out, it is restarted for the callers that still have time. The other callers fail.
+TEST_F(BarrierReadsTest, TimedOutBatchIsRetriedForCallersWithTimeLeft) {
   ask("patient", seconds(10));
   ask("waits", seconds(10));
   ask("late", milliseconds(500));
@@ -119,7 +122,7 @@ TEST_F(BarrierReadsTest, ABatchThatRunsOutIsBegunAgainForWhoCanStillWait) {
   EXPECT_EQ(node_.under_way(), 0U);
 }
 
-TEST_F(BarrierReadsTest, WhenAllAreTooLateNothingIsBegun) {
+TEST_F(BarrierReadsTest, StartsNoReadWhenAllDeadlinesHaveExpired) {
   ask("one", milliseconds(1));
   ask("two", milliseconds(1));
   EXPECT_THAT(take_answers(), IsEmpty());

@@ -1,5 +1,6 @@
-// Rule 16: a call that needs a state which this node does not have is answered by the leader's service, as
-// the same call; what can be answered here stays here, and what a peer has brought goes no further.
+// Tests rule 16 of docs/protocol.md. A node whose state is unusable forwards the calls that need the state to
+// the leader's service. It still handles all other calls itself, and never forwards a call that a peer has
+// already forwarded.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -18,8 +19,8 @@ using ::testing::SizeIs;
 
 constexpr std::string_view kMessages = "parley.v1.MessageService";
 
-// A node whose state cannot be used, beside a leader: its stale reads are those of the leader's state (which
-// a test can freeze), its writes go there.
+// A follower whose state is unusable. Its linearizable reads fail, and its writes go to `leader`. Its stale
+// reads use the leader's state, which a test can freeze to make them lag.
 class BrokenNode : public node::ChatNode {
  public:
   explicit BrokenNode(LocalNode& leader) : leader_(leader) {}
@@ -57,8 +58,9 @@ class BrokenNode : public node::ChatNode {
   [[nodiscard]] std::optional<chat::TokenKey> token_key() const override { return leader_.token_key(); }
   [[nodiscard]] std::int64_t server_time_unix_ms() const override { return leader_.server_time_unix_ms(); }
 
-  bool unreadable = false;                          // stale reads, too
-  std::optional<base::Result<std::string>> answer;  // instead of the leader's
+  bool unreadable = false;  // If true, stale reads fail too.
+  // If set, forwarded calls get this instead of the leader's response.
+  std::optional<base::Result<std::string>> answer;
   std::vector<node::CallToLeader> calls;
   std::weak_ptr<node::ApiHandler> own;
 
@@ -89,7 +91,7 @@ class BrokenState : public ::testing::Test {
     EXPECT_TRUE(response.ParseFromString(*bytes));
     return response;
   }
-  // As the node does with a call that a peer brings.
+  // Passes a call to `handler`, as a node does with a call that a peer has forwarded.
   static base::Result<std::string> bring(const std::shared_ptr<node::ApiHandler>& to, node::ApiCall call) {
     std::promise<base::Result<std::string>> promise;
     auto future = promise.get_future();
@@ -97,6 +99,7 @@ class BrokenState : public ::testing::Test {
                 [&](base::Result<std::string> result) { promise.set_value(std::move(result)); });
     return future.get();
   }
+  // Parses the request of the forwarded call with the given index.
   template <class Request>
   Request taken(std::size_t at) {
     Request request;
@@ -117,7 +120,7 @@ Request with_name(const std::string& name) {
   return request;
 }
 
-TEST_F(BrokenState, EveryLinearizableReadIsTheLeadersAnswer) {
+TEST_F(BrokenState, ForwardsLinearizableReadsToTheLeader) {
   static_cast<void>(leader_.send(alice_, "alice", "a note"));
   const auto same_as_the_leader = [&](std::string_view method, const google::protobuf::Message& request) {
     const auto before = node_.calls.size();
@@ -140,7 +143,7 @@ TEST_F(BrokenState, EveryLinearizableReadIsTheLeadersAnswer) {
   EXPECT_EQ(leader_.node.calls_to_leader(), 0U) << "the leader takes nothing any further";
 }
 
-TEST_F(BrokenState, WhatCanBeAnsweredHereStaysHere) {
+TEST_F(BrokenState, DoesNotForwardCallsThatItCanHandleLocally) {
   v1::ListMessagesRequest stale;
   stale.set_stale(true);
   EXPECT_TRUE(call<v1::ListMessagesResponse>(stale, alice_.authorization()));
@@ -158,7 +161,7 @@ TEST_F(BrokenState, WhatCanBeAnsweredHereStaysHere) {
   EXPECT_THAT(node_.calls, IsEmpty());
 }
 
-TEST_F(BrokenState, AStaleReadGoesToTheLeaderWhereNotEvenThatCanBeRead) {
+TEST_F(BrokenState, ForwardsStaleReadsWhenTheStateIsUnreadable) {
   node_.unreadable = true;
   v1::ListMessagesRequest stale;
   stale.set_stale(true);
@@ -190,8 +193,8 @@ TEST_F(BrokenState, PasswordsAreCheckedAtTheLeader) {
   EXPECT_TRUE(node_.calls[1].is_repeatable && node_.calls[3].is_repeatable);
 }
 
-// A session that was opened after this node's state broke.
-TEST_F(BrokenState, AWriteOfASessionThatThisNodeDoesNotKnowIsTakenWholeWithItsRequestId) {
+// The session is opened after this node's state stopped advancing, so this node cannot authenticate it.
+TEST_F(BrokenState, ForwardsWriteOfAnUnknownSessionAsACallWithARequestId) {
   leader_.node.freeze_stale_reads(true);
   v1::LogInRequest log_in = with_name<v1::LogInRequest>("alice");
   log_in.set_password(alice_.password);
@@ -208,7 +211,7 @@ TEST_F(BrokenState, AWriteOfASessionThatThisNodeDoesNotKnowIsTakenWholeWithItsRe
   const auto taken_send = taken<v1::SendMessageRequest>(1);
   EXPECT_FALSE(taken_send.request_id().empty()) << "this node made one";
   EXPECT_EQ(taken_send.request_id(), sent->message().request_id());
-  // The node takes it to the next leader: the same write.
+  // Forwarding the call again, as after a change of leader, returns the result of the same write.
   v1::SendMessageResponse again;
   const auto bytes = bring(leader_.node.api_handler(), node_.calls[1].call);
   ASSERT_TRUE(bytes && again.ParseFromString(*bytes));
@@ -219,8 +222,8 @@ TEST_F(BrokenState, AWriteOfASessionThatThisNodeDoesNotKnowIsTakenWholeWithItsRe
   leader_.node.freeze_stale_reads(false);
 }
 
-// Rule 5: the account is there, whoever checks its password.
-TEST_F(BrokenState, ARetriedCreateAccountEndsAtTheLeader) {
+// Rule 5: the account already exists, so the retry must verify its password, which needs the leader's state.
+TEST_F(BrokenState, ForwardsRetriedCreateAccountToTheLeader) {
   v1::CreateAccountRequest create = with_name<v1::CreateAccountRequest>("bob");
   create.set_password("password one");
   create.set_request_id(fresh_request_id(leader_.node));
@@ -232,14 +235,14 @@ TEST_F(BrokenState, ARetriedCreateAccountEndsAtTheLeader) {
   EXPECT_EQ(again->position(), first->position());
   ASSERT_THAT(node_.calls, SizeIs(1));
   EXPECT_TRUE(node_.calls[0].may_have_happened) << "this node has proposed it";
-  // Brought to a node that cannot end it either, it is not refused.
+  // If the receiving node's state is unusable too, the outcome must be unknown rather than refused.
   const auto stuck = bring(node_.own.lock(), node_.calls[0].call);
   ASSERT_FALSE(stuck);
   EXPECT_TRUE(node::is_state_broken(stuck.error()));
   EXPECT_EQ(stuck.error().outcome, base::Outcome::unknown);
 }
 
-TEST_F(BrokenState, WhatAPeerBroughtGoesNoFurther) {
+TEST_F(BrokenState, DoesNotForwardACallThatAPeerForwarded) {
   const node::ApiCall read{.method = "parley.v1.MessageService/ListMessages",
                            .request = {},
                            .authorization = alice_.authorization()};
@@ -252,7 +255,7 @@ TEST_F(BrokenState, WhatAPeerBroughtGoesNoFurther) {
   EXPECT_THAT(node_.calls, IsEmpty());
 }
 
-TEST_F(BrokenState, PeersBringOnlyCallsThatAnyNodeAnswersTheSame) {
+TEST_F(BrokenState, RejectsForwardedCallsThatAreNodeLocalUnknownOrMalformed) {
   for (const char* method :
        {"parley.v1.ClusterService/GetStatus", "parley.v1.ClusterService/WatchStatus",
         "parley.v1.MessageService/Watch", "parley.v1.MessageService/Nothing", "nothing", ""}) {
@@ -268,7 +271,7 @@ TEST_F(BrokenState, PeersBringOnlyCallsThatAnyNodeAnswersTheSame) {
   EXPECT_EQ(garbage.error().code, base::Code::invalid_argument);
 }
 
-TEST_F(BrokenState, AStatusIsNeverAnothersAndAStreamEndsWithTheReason) {
+TEST_F(BrokenState, StatusAndStreamsFailInsteadOfBeingForwarded) {
   leader_.node.freeze_stale_reads(true);
   v1::LogInRequest log_in = with_name<v1::LogInRequest>("alice");
   log_in.set_password(alice_.password);
@@ -288,7 +291,7 @@ TEST_F(BrokenState, AStatusIsNeverAnothersAndAStreamEndsWithTheReason) {
   leader_.node.freeze_stale_reads(false);
 }
 
-TEST_F(BrokenState, WhatTheNodeSaysOfTheLeaderIsTheAnswer) {
+TEST_F(BrokenState, ReturnsForwardingErrorsWithoutRetrying) {
   const auto lost = base::outcome_unknown(base::Code::unavailable, "LEADER_LOST", "Its answer did not come.");
   node_.answer = std::unexpected(lost);
   v1::LogInRequest log_in = with_name<v1::LogInRequest>("alice");
@@ -297,13 +300,13 @@ TEST_F(BrokenState, WhatTheNodeSaysOfTheLeaderIsTheAnswer) {
   ASSERT_FALSE(answer);
   EXPECT_EQ(answer.error(), lost);
   EXPECT_EQ(service_.load().calls_in_flight, 0U);
-  // It is handed over once, whatever comes of it.
+  // The service forwards a call only once, even if that fails with another state error.
   node_.answer = std::unexpected(base::refused(base::NodeTrouble::state_failed, "It leads."));
   EXPECT_FALSE(call<v1::ListMessagesResponse>(v1::ListMessagesRequest(), alice_.authorization()));
   EXPECT_THAT(node_.calls, SizeIs(2));
 }
 
-TEST_F(BrokenState, ACallCountsWhereTheClientMadeIt) {
+TEST_F(BrokenState, ForwardedCallIsCountedOnlyAtTheOriginalNode) {
   std::vector<std::string> at_leader;
   std::vector<std::string> here;
   const auto into = [](std::vector<std::string>& names) {
@@ -320,14 +323,14 @@ TEST_F(BrokenState, ACallCountsWhereTheClientMadeIt) {
   EXPECT_THAT(at_leader, IsEmpty());
 }
 
-// What this node's version does not know it has not checked, and does not pass on.
-TEST_F(BrokenState, ARequestNeverGrowsOnItsWay) {
+// This node cannot validate fields that its release does not define, so it does not forward them.
+TEST_F(BrokenState, DropsUnknownFieldsBeforeForwarding) {
   v1::SendMessageRequest send;
   send.set_recipient("alice");
   send.set_body("padded");
   std::string bytes = send.SerializeAsString();
   const std::size_t padding = base::kMaxRequestBytes - bytes.size() - 6;
-  bytes += "\xfa\x7f";  // field 2047, bytes
+  bytes += "\xfa\x7f";  // The tag of field 2047, length-delimited.
   for (std::size_t rest = padding; true; rest >>= 7U) {
     bytes += static_cast<char>((rest & 0x7fU) | (rest > 0x7fU ? 0x80U : 0U));
     if (rest <= 0x7fU) {
@@ -336,7 +339,7 @@ TEST_F(BrokenState, ARequestNeverGrowsOnItsWay) {
   }
   bytes.append(padding, 'p');
   ASSERT_LE(bytes.size(), base::kMaxRequestBytes);
-  node_.unreadable = true;  // so that the session has to be looked up
+  node_.unreadable = true;  // The session lookup fails, so the call is forwarded.
   const auto sent = call_at(service_, "SendMessage", bytes, alice_.authorization());
   EXPECT_TRUE(sent) << sent.error().message;
   ASSERT_THAT(node_.calls, SizeIs(1));

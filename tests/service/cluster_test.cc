@@ -1,5 +1,6 @@
-// Services on the nodes of one cluster, in one process: through a node whose state is full, people log in,
-// read and send as through any other, while leaders come and go (rule 16, J19).
+// Tests services on a three-node cluster inside one process. A node whose disk is too full for its state must
+// still let clients log in, read and send, even across a change of leader (rule 16, scenario J19). Also tests
+// session renewal during an upgrade.
 #include <SQLiteCpp/SQLiteCpp.h>
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -98,7 +99,7 @@ class ServicesOfACluster : public ::testing::Test {
     }
     return bodies;
   }
-  // As if they had been opened a day earlier. While it is stopped.
+  // Backdates the node's only session by one day, so that it is due for renewal. The node must be stopped.
   void age_sessions(std::uint32_t id) const {
     SQLite::Database state(cluster_.folder(id) + "/state.db", SQLite::OPEN_READWRITE);
     const std::string day = std::to_string(chat::kSessionRenewal_ms);
@@ -136,7 +137,7 @@ class ServicesOfACluster : public ::testing::Test {
   std::map<std::uint32_t, std::unique_ptr<service::Service>> services_;
 };
 
-TEST_F(ServicesOfACluster, J19_AFullNodeServesPeopleThroughTheLeader) {
+TEST_F(ServicesOfACluster, J19_FollowerWithFullDiskServesClientsThroughTheLeader) {
   const std::uint32_t leader = cluster_.wait_for_leader();
   const std::uint32_t full = cluster_.other_than(leader);
   const std::string anna = sign_up(full, "anna");
@@ -165,12 +166,12 @@ TEST_F(ServicesOfACluster, J19_AFullNodeServesPeopleThroughTheLeader) {
   EXPECT_THAT(inbox(full, anna), ElementsAre("one", "two", "three")) << "by itself again";
 }
 
-TEST_F(ServicesOfACluster, J19_ALeaderThatRunsFullInTheMiddleAnswersAllTheSame) {
+TEST_F(ServicesOfACluster, J19_LeaderWhoseDiskFillsUpKeepsServingClients) {
   const std::uint32_t full = cluster_.wait_for_leader();
   const std::string anna = sign_up(full, "anna");
   send(full, anna, "one");
   disks_.at(full)->set_full(true);
-  // Whether these come before or after the hand-over: they are answered.
+  // These calls must succeed whether they run before or after the leader hands over.
   send(full, anna, "two");
   EXPECT_THAT(inbox(full, anna), ElementsAre("one", "two"));
   expect_full(full);
@@ -178,7 +179,7 @@ TEST_F(ServicesOfACluster, J19_ALeaderThatRunsFullInTheMiddleAnswersAllTheSame) 
   EXPECT_NE(cluster_.wait_for_leader(), full);
 }
 
-// A node of a release that does not know RenewSession would stop applying at the first one.
+// A node whose release does not support RenewSession would stop applying at the first such command.
 TEST_F(ServicesOfACluster, SessionsAreRenewedOnceTheLastNodeIsUpgraded) {
   const std::string anna = sign_up(1, "anna");
   cluster_.wait_until_equal();
@@ -194,7 +195,7 @@ TEST_F(ServicesOfACluster, SessionsAreRenewedOnceTheLastNodeIsUpgraded) {
   for (const std::uint32_t id : {1U, 2U}) {
     ASSERT_TRUE(wait_until([&] { return cluster_.node(id).status().newest_common_of_heard == 0; }));
     static_cast<void>(inbox(id, anna));
-    // What that use would have proposed comes before this in the log.
+    // If the read had proposed a renewal, the renewal would precede this send in the log.
     send(id, anna, "one");
     EXPECT_FALSE(is_renewed(3, anna));
   }

@@ -1,4 +1,5 @@
-// Bad input: each refusal names its field and its limit, and changes nothing. And the time that a call gets.
+// Tests how the service validates requests: each refusal must name the field and its limit. Also tests the
+// bounds on a call's deadline.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -39,7 +40,7 @@ const std::vector<std::string> kBadNames = {
     "",       std::string(33, 'a'),        "two words", "new\nline", "esc\x1b[2J",
     "umläut", std::string("nul\0byte", 8), "a/b",       "*"};
 
-TEST(Limits, Names) {
+TEST(Limits, RejectsInvalidNames) {
   Api api;
   const User alice = api.create("alice");
   for (const auto& name : kBadNames) {
@@ -67,7 +68,7 @@ TEST(Limits, Names) {
   EXPECT_EQ(api.create(std::string(32, 'Z')).name, std::string(32, 'Z')) << "32 are allowed";
 }
 
-TEST(Limits, Passwords) {
+TEST(Limits, RejectsTooShortAndTooLongPasswords) {
   Api api;
   const User alice = api.create("alice");
   for (const std::size_t size : {std::size_t{0}, base::kMinPasswordBytes - 1, base::kMaxPasswordBytes + 1}) {
@@ -96,7 +97,7 @@ TEST(Limits, Passwords) {
   }
 }
 
-TEST(Limits, Bodies) {
+TEST(Limits, RejectsEmptyAndTooLongBodies) {
   Api api;
   const User alice = api.create("alice");
   v1::SendMessageRequest send;
@@ -108,7 +109,7 @@ TEST(Limits, Bodies) {
   EXPECT_TRUE(raw(api, send, alice));
 }
 
-TEST(Limits, SetsOfIds) {
+TEST(Limits, RejectsInvalidIdsAndIdCounts) {
   Api api;
   const User alice = api.create("alice");
   const auto sent = api.send(alice, "alice", "hello");
@@ -136,7 +137,7 @@ TEST(Limits, SetsOfIds) {
   EXPECT_TRUE(raw(api, remove, alice));
 }
 
-TEST(Limits, PagesPatternsAndTokens) {
+TEST(Limits, RejectsInvalidPageSizesPatternsAndPageTokens) {
   Api api;
   const User alice = api.create("alice");
   for (const std::int32_t size : {-1, base::kMaxPageSize + 1}) {
@@ -161,7 +162,7 @@ TEST(Limits, PagesPatternsAndTokens) {
   expect_refused(raw(api, accounts, alice), "page_token", "");
 }
 
-TEST(Limits, RequestIds) {
+TEST(Limits, RejectsRequestIdsThatAreNotUuidV7) {
   Api api;
   const User alice = api.create("alice");
   for (const char* id :
@@ -175,7 +176,7 @@ TEST(Limits, RequestIds) {
   }
 }
 
-TEST(Limits, RequestsOfMoreThanOneMebibyte) {
+TEST(Limits, RejectsRequestsOverOneMebibyte) {
   Api api;
   const User alice = api.create("alice");
   const auto refused = api.raw("parley.v1.MessageService", "SendMessage",
@@ -186,7 +187,7 @@ TEST(Limits, RequestsOfMoreThanOneMebibyte) {
   EXPECT_EQ(refused.error(), base::request_too_large(base::kMaxRequestBytes + 1));
 }
 
-TEST(Limits, ACallWithoutADeadlineGetsTenSecondsAndNoneMoreThanSixty) {
+TEST(Limits, DeadlineDefaultsToTenSecondsAndIsCappedAtSixty) {
   const node::Deadline now(1h);
   EXPECT_EQ(service::bounded_deadline(std::nullopt, now), now + 10s);
   for (const auto within : {1ms, 9'999ms, 10'001ms, 59'999ms, 60'000ms}) {
@@ -198,7 +199,7 @@ TEST(Limits, ACallWithoutADeadlineGetsTenSecondsAndNoneMoreThanSixty) {
   EXPECT_EQ(service::bounded_deadline(now - 1ms, now), now - 1ms) << "what has passed is not begun anew";
 }
 
-// Remembers until when the last write may take.
+// Records the deadline of the most recent write.
 class DeadlineNode : public LocalNode {
  public:
   using LocalNode::LocalNode;
@@ -209,7 +210,7 @@ class DeadlineNode : public LocalNode {
   node::Deadline last;
 };
 
-TEST(Limits, TheNodeIsToldTheDeadlineWithinItsBounds) {
+TEST(Limits, PassesTheBoundedDeadlineToTheNode) {
   const TemporaryFolder folder;
   DeadlineNode node(folder.path());
   service::Service service(node, quick_options());
@@ -238,7 +239,7 @@ TEST(Limits, TheNodeIsToldTheDeadlineWithinItsBounds) {
   EXPECT_EQ(write_until(own), own);
 }
 
-TEST(Limits, NoMethodBeginsWhatHasToBeOverAlready) {
+TEST(Limits, EveryUnaryMethodRefusesAnExpiredDeadline) {
   Api api;
   const User alice = api.create("alice");
   const auto writes = api.node.writes();
@@ -257,7 +258,7 @@ TEST(Limits, NoMethodBeginsWhatHasToBeOverAlready) {
   EXPECT_EQ(api.node.writes(), writes);
 }
 
-TEST(Limits, BytesThatAreNoProtobufAreRefusedByEveryMethod) {
+TEST(Limits, EveryMethodRejectsInvalidProtobuf) {
   Api api;
   const User alice = api.create("alice");
   for (const auto& method : service::methods()) {
@@ -280,7 +281,7 @@ TEST(Limits, BytesThatAreNoProtobufAreRefusedByEveryMethod) {
   }
 }
 
-TEST(Limits, TextThatIsNoUtf8IsRefusedByEveryMethodByTheNameOfItsField) {
+TEST(Limits, EveryUnaryMethodRejectsInvalidUtf8AndNamesTheField) {
   Api api;
   const User alice = api.create("alice");
   std::size_t fields = 0;

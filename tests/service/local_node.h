@@ -1,6 +1,6 @@
-// LocalNode: a ChatNode of one process, for tests of what lies above the node: the real state machine and
-// readers, no log, no peers. Commands are applied in the caller's thread. Tests can hold back, lose or refuse
-// answers, and let stale reads lag. Owned by: the test. Any thread.
+// LocalNode is a ChatNode for testing the layers above the node. It has the real state machine and readers,
+// but no log and no peers, and it applies commands on the caller's thread. A test can delay or refuse
+// requests, lose a write's response, and make stale reads lag. Thread-safe, except for blobs().
 #pragma once
 
 #include <atomic>
@@ -20,7 +20,7 @@ namespace parley::test {
 
 class LocalNode : public node::ChatNode {
  public:
-  // A state file in `folder`, founded at once unless told otherwise.
+  // Opens a state in `folder`. If `bootstrapped` is true, also applies the bootstrap entry.
   explicit LocalNode(const std::string& folder, bool founded = true);
   ~LocalNode() override;
   LocalNode(const LocalNode&) = delete;
@@ -30,10 +30,10 @@ class LocalNode : public node::ChatNode {
   void read(node::ReadMode mode, node::Deadline deadline, node::ReadCallback done) override;
   [[nodiscard]] std::unique_ptr<node::Subscription> watch(const node::WatchStart& start,
                                                           std::shared_ptr<node::WatchSink> sink) override;
-  // It leads, and can answer for itself: UNAVAILABLE, and counted.
+  // Counts the call and fails it with UNAVAILABLE, because this node is the leader itself.
   void call_leader(node::CallToLeader call, node::ApiCallback done) override;
   void set_api_handler(std::weak_ptr<node::ApiHandler> handler) override;
-  // As answer_orders() says; not_leader before.
+  // Responds through the function given to set_admin_handler(), or with not_leader if there is none.
   void change_cluster(node::ClusterOrder order, node::Deadline deadline, node::OrderCallback done) override;
   void back_up(std::shared_ptr<node::BackupSink>) override {}
   [[nodiscard]] MemoryBlobs& blobs() override { return blobs_; }
@@ -41,19 +41,20 @@ class LocalNode : public node::ChatNode {
   [[nodiscard]] std::optional<chat::TokenKey> token_key() const override;
   [[nodiscard]] std::int64_t server_time_unix_ms() const override;
 
-  // Of the next write: it is applied, but the caller hears that its outcome is unknown.
+  // The next write is applied, but its caller gets an error with an unknown outcome.
   void lose_next_reply();
-  // Writes are refused so, until called again with nothing.
+  // All writes fail with `error`, until this is called again with nullopt.
   void refuse_writes(std::optional<base::Error> error);
-  // Linearizable reads and writes wait until the guard is let go.
+  // Queues linearizable reads and writes instead of running them. Passing false runs the queued requests.
   void hold_answers(bool hold);
-  // Stale reads see the state as it is now, until called with false.
+  // Stale reads keep seeing the current state, until this is called with false.
   void freeze_stale_reads(bool freeze);
-  // Runs before the next write is applied.
+  // Runs `action` once, just before the next write is applied.
   void before_next_write(std::function<void()> action);
+  // Sends a heartbeat to every watch.
   void heartbeat();
   void answer_orders(std::function<node::OrderOutcome(const node::ClusterOrder&)> answer);
-  // What status() says otherwise, until called again.
+  // status() passes its result through `adjust`, until this is called again.
   void adjust_status(std::function<void(node::NodeStatus&)> adjust);
 
   [[nodiscard]] const std::string& state_path() const { return state_path_; }
@@ -62,7 +63,7 @@ class LocalNode : public node::ChatNode {
   [[nodiscard]] std::uint64_t calls_to_leader() const { return calls_to_leader_; }
   [[nodiscard]] std::shared_ptr<node::ApiHandler> api_handler() const;
   [[nodiscard]] std::size_t watchers() const;
-  [[nodiscard]] std::size_t held() const;  // answers that are held back
+  [[nodiscard]] std::size_t held() const;  // The number of requests queued by hold_requests().
   void advance_clock_ms(std::int64_t ms) { clock_ms_ += ms; }
 
  private:

@@ -1,4 +1,5 @@
-// MemoryBlobs: the blobs of a node that has no disk and no peers. Owned by: that node. One thread at a time.
+// MemoryBlobs is the blob storage of LocalNode. It keeps blobs in a map instead of on disks and peers. Only
+// one thread at a time may use it.
 #pragma once
 
 #include <map>
@@ -21,8 +22,8 @@ struct MemoryBlobs final : node::BlobDesk {
   void survey(base::Position, node::Deadline, blobs::SurveyDone done) override { done(reports); }
 
   std::map<base::BlobHash, base::Payload> kept;
-  base::Result<void> puts_end;
-  blobs::Reports reports;
+  base::Result<void> puts_end;  // The result of every put(). If it is an error, nothing is stored.
+  blobs::Reports reports;       // The result of every survey().
 };
 
 }  // namespace parley::test

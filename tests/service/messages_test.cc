@@ -1,4 +1,5 @@
-// Messages through the service: sending, listing, marking, deleting, and whose eyes see what.
+// Tests the service's methods for sending, listing, marking and deleting direct messages, including which
+// accounts can see a message.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -19,7 +20,7 @@ using testing::ElementsAre;
 using testing::EndsWith;
 using testing::IsEmpty;
 
-TEST(Messages, ASentMessageIsInBothViews) {
+TEST(Messages, SentMessageIsVisibleToSenderAndRecipient) {
   Api api;
   const User alice = api.create("alice");
   const User bob = api.create("bob");
@@ -42,13 +43,13 @@ TEST(Messages, ASentMessageIsInBothViews) {
   EXPECT_EQ(conversation->messages(0).request_id(), sent.request_id());
 }
 
-TEST(Messages, AMessageToOneselfIsBornRead) {
+TEST(Messages, MessageToSelfIsAlreadyRead) {
   Api api;
   const User alice = api.create("alice");
   EXPECT_TRUE(api.send(alice, "alice", "note").read());
 }
 
-TEST(Messages, MarkReadAnswersWithTheIdsItAppliedTo) {
+TEST(Messages, MarkReadReturnsTheIdsThatItAppliedTo) {
   Api api;
   const User alice = api.create("alice");
   const User bob = api.create("bob");
@@ -71,7 +72,7 @@ TEST(Messages, MarkReadAnswersWithTheIdsItAppliedTo) {
   EXPECT_THAT(bodies(*left), IsEmpty());
 }
 
-TEST(Messages, UnreadCountsAndConversations) {
+TEST(Messages, ListsUnreadCountsAndConversations) {
   Api api;
   const User alice = api.create("alice");
   const User bob = api.create("bob");
@@ -93,7 +94,7 @@ TEST(Messages, UnreadCountsAndConversations) {
   EXPECT_EQ(conversations->conversations(1).unread_count(), 2U);
 }
 
-TEST(Messages, ADeletedMessageLeavesOneViewOnly) {
+TEST(Messages, DeletionHidesAMessageOnlyFromTheCaller) {
   Api api;
   const User alice = api.create("alice");
   const User bob = api.create("bob");
@@ -111,7 +112,7 @@ TEST(Messages, ADeletedMessageLeavesOneViewOnly) {
   EXPECT_THAT(bodies(*hers), ElementsAre("hello"));
 }
 
-TEST(Messages, PagesOfTheInboxInBothOrders) {
+TEST(Messages, PagesThroughTheInboxInBothOrders) {
   Api api;
   const User alice = api.create("alice");
   for (const char* body : {"1", "2", "3"}) {
@@ -135,7 +136,7 @@ TEST(Messages, PagesOfTheInboxInBothOrders) {
   EXPECT_THAT(bodies(*last), ElementsAre("4"));
 }
 
-TEST(Messages, NobodyElseSeesOrTouchesThem) {
+TEST(Messages, OtherAccountsCannotReadMarkOrDeleteAMessage) {
   Api api;
   const User alice = api.create("alice");
   (void)api.create("bob");
@@ -165,7 +166,7 @@ TEST(Messages, NobodyElseSeesOrTouchesThem) {
   EXPECT_THAT(many.error().message, EndsWith(", 100008 and 3 more"));
 }
 
-TEST(Messages, AStaleReadSaysHowOldItIs) {
+TEST(Messages, StaleReadReportsItsAgeAndNeedsNoReadBarrier) {
   Api api;
   const User alice = api.create("alice");
   v1::ListMessagesRequest request;

@@ -1,4 +1,5 @@
-// What an operator orders: who may, what the leader is asked, and what is said of its answers.
+// Tests the service's handling of admin operations: which callers may request them, what is passed to the
+// leader, and how the leader's outcome is reported.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -46,7 +47,7 @@ Request request_for(std::uint32_t id) {
   return request;
 }
 
-// Takes orders nowhere but at another node, which leads.
+// A node that refuses every admin operation as not_leader, and forwards calls to `leader`.
 class FollowingNode : public LocalNode {
  public:
   FollowingNode(const std::string& folder, LocalNode& leader) : LocalNode(folder), leader_(leader) {}
@@ -76,7 +77,7 @@ class Orders : public ::testing::Test {
   node::OrderOutcome answer_ = node::MembersChanged{base::Position(77)};
 };
 
-TEST_F(Orders, AreTakenFromTheAdminSocketAlone) {
+TEST_F(Orders, AreAcceptedOnlyOnTheAdminSocket) {
   const User alice = api_.create("alice");
   for (const char* method : {"AddNode", "RemoveNode", "ReplaceNode", "TransferLeadership", "VerifyNodes"}) {
     const auto refused = api_.raw(kCluster, method, "", alice.authorization());
@@ -87,7 +88,7 @@ TEST_F(Orders, AreTakenFromTheAdminSocketAlone) {
   EXPECT_TRUE(taken_.empty());
 }
 
-TEST_F(Orders, ReachTheNodeAsTheyWereGiven) {
+TEST_F(Orders, ReachTheNodeUnchanged) {
   const auto added = order<v1::AddNodeResponse>(*api_.service, add_request(4, "192.0.2.4:7701"));
   ASSERT_TRUE(added) << added.error().message;
   EXPECT_EQ(added->position(), 77U);
@@ -105,7 +106,7 @@ TEST_F(Orders, ReachTheNodeAsTheyWereGiven) {
                                   node::TransferLeadership{}));
 }
 
-TEST_F(Orders, AComparisonTellsOfEachNode) {
+TEST_F(Orders, VerifyNodesReportsEachNode) {
   answer_ = node::StatesCompared{.position = base::Position(40),
                                  .nodes = {{base::NodeId(1), node::Likeness::same},
                                            {base::NodeId(2), node::Likeness::differs},
@@ -125,7 +126,7 @@ TEST_F(Orders, AComparisonTellsOfEachNode) {
   EXPECT_THAT(refused.error().message, HasSubstr("node 3"));
 }
 
-TEST_F(Orders, ARemovalTellsWhatTheRestCanLose) {
+TEST_F(Orders, RemoveNodeReportsTheRemainingFaultTolerance) {
   api_.node.adjust_status([](node::NodeStatus& status) {
     status.nodes.clear();
     for (std::uint32_t id = 1; id <= 6; ++id) {
@@ -141,7 +142,7 @@ TEST_F(Orders, ARemovalTellsWhatTheRestCanLose) {
   EXPECT_EQ(worse->may_fail(), 0U) << "of 2, 3, 4, 5 one is gone already";
 }
 
-TEST_F(Orders, WhatIsNoNodeIsRefusedAtOnce) {
+TEST_F(Orders, InvalidNodeIdOrAddressIsRejectedByTheService) {
   for (const auto& [id, address] :
        {std::pair(0U, "192.0.2.4:7701"), std::pair(1'000'001U, "192.0.2.4:7701"), std::pair(4U, "192.0.2.4"),
         std::pair(4U, ""), std::pair(4U, "0.0.0.0:1"), std::pair(4U, "tcp://192.0.2.4:7701")}) {
@@ -154,7 +155,7 @@ TEST_F(Orders, WhatIsNoNodeIsRefusedAtOnce) {
   EXPECT_TRUE(taken_.empty());
 }
 
-TEST_F(Orders, ARefusalSaysWhyAndWhatToDo) {
+TEST_F(Orders, RefusalExplainsTheCauseAndTheRemedy) {
   answer_ = node::OrderRefused{node::OrderRefusal::loses_majority, {base::NodeId(2), base::NodeId(3)}};
   const auto refused = order<v1::RemoveNodeResponse>(*api_.service, request_for<v1::RemoveNodeRequest>(1));
   ASSERT_FALSE(refused);
@@ -170,8 +171,8 @@ TEST_F(Orders, ARefusalSaysWhyAndWhatToDo) {
   EXPECT_EQ(unknown.error().outcome, base::Outcome::unknown);
 }
 
-// Each of them has a reason of its own, and words in which everything is filled in.
-TEST_F(Orders, EveryRefusalHasItsWords) {
+// Every kind of refusal must have a reason, and a message in which all placeholders are filled in.
+TEST_F(Orders, EveryRefusalHasAReasonAndACompleteMessage) {
   for (int why = 1; why <= static_cast<int>(node::OrderRefusal::older_release); ++why) {
     if (why == static_cast<int>(node::OrderRefusal::not_leader)) {
       continue;
@@ -189,7 +190,7 @@ TEST_F(Orders, EveryRefusalHasItsWords) {
   }
 }
 
-TEST_F(Orders, AnyNodeTakesThemToTheLeader) {
+TEST_F(Orders, FollowerForwardsThemToTheLeader) {
   TemporaryFolder folder;
   FollowingNode node(folder.path(), api_.node);
   service::Service service(node, quick_options());
@@ -204,12 +205,12 @@ TEST_F(Orders, AnyNodeTakesThemToTheLeader) {
   const auto refused = order<v1::AddNodeResponse>(service, add_request(4, "192.0.2.4:7701"));
   ASSERT_FALSE(refused);
   EXPECT_EQ(refused.error().reason, "ALREADY_MEMBER");
-  // What did not come over the admin socket goes nowhere.
+  // An operation that did not arrive on the admin socket is not forwarded.
   EXPECT_FALSE(order<v1::AddNodeResponse>(service, add_request(4, "192.0.2.4:7701"), false));
   EXPECT_EQ(node.calls.size(), 2U);
 }
 
-TEST_F(Orders, WhoeverIsAskedByAFollowerAndDoesNotLeadIsNotTheOneToAnswer) {
+TEST_F(Orders, NonLeaderFailsAForwardedOperationSoThatItIsRetriedAtTheLeader) {
   answer_ = node::OrderRefused{node::OrderRefusal::not_leader};
   std::promise<base::Result<std::string>> promise;
   api_.node.api_handler()->on_call(
@@ -223,14 +224,14 @@ TEST_F(Orders, WhoeverIsAskedByAFollowerAndDoesNotLeadIsNotTheOneToAnswer) {
   EXPECT_NE(result.error().trouble, base::NodeTrouble::none) << "so that the present leader is asked";
 }
 
-TEST_F(Orders, TheStatusNeedsNoTokenThere) {
+TEST_F(Orders, StatusNeedsNoTokenOnTheAdminSocket) {
   const auto status = order<v1::GetStatusResponse>(*api_.service, v1::GetStatusRequest());
   ASSERT_TRUE(status) << status.error().message;
   EXPECT_EQ(status->role(), v1::ROLE_LEADER);
   EXPECT_FALSE(order<v1::GetStatusResponse>(*api_.service, v1::GetStatusRequest(), false));
 }
 
-TEST_F(Orders, NoNodeGoesWithFilesThatTheOthersLack) {
+TEST_F(Orders, RemoveNeedsTheRemainingNodesToHaveAllFiles) {
   const auto remove = [this](bool is_running, std::optional<blobs::Report> staying, bool force = false) {
     api_.node.adjust_status([is_running](node::NodeStatus& status) {
       status.nodes = {{.id = base::NodeId(1)}, {.id = base::NodeId(2), .healthy = is_running}};
@@ -246,7 +247,8 @@ TEST_F(Orders, NoNodeGoesWithFilesThatTheOthersLack) {
   EXPECT_EQ(remove(true, {}), "FILES_NOT_COPIED");
   EXPECT_EQ(remove(true, blobs::Report()), "FILES_NOT_COPIED");
   EXPECT_EQ(remove(true, lacking), "FILES_NOT_COPIED");
-  EXPECT_EQ(remove(false, lacking), "FILES_NOT_COPIED");  // it may only be stopped
+  // A node that is down may only be stopped, and still have the chunk.
+  EXPECT_EQ(remove(false, lacking), "FILES_NOT_COPIED");
   EXPECT_TRUE(taken_.empty());
   EXPECT_EQ(remove(true, whole), "ok");
   EXPECT_EQ(remove(true, {}, true), "ok");

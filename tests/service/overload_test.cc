@@ -1,4 +1,5 @@
-// Bounds: what is too much is refused at once; unknown sessions cost one barrier however many ask.
+// Tests the service's resource limits. Requests beyond a limit are refused at once, unread responses use
+// bounded memory, and calls with unknown sessions share read barriers.
 #include <gtest/gtest.h>
 
 #include <chrono>
@@ -44,8 +45,8 @@ TEST(Overload, CallsInFlightAreBounded) {
       api.raw("parley.v1.AccountService", "GetAccount", request.SerializeAsString(), alice.authorization()));
 }
 
-// What never fits is not told to try again.
-TEST(Overload, WhatIsTooLargeHearsSoAlsoWhereMuchIsUnderWay) {
+// A request that can never be accepted must not get an overload error, which would invite a retry.
+TEST(Overload, OversizedRequestIsReportedAsTooLargeRatherThanAsOverload) {
   auto options = quick_options();
   options.max_request_bytes_in_flight = 1'000;
   const Api api(options);
@@ -58,7 +59,7 @@ TEST(Overload, WhatIsTooLargeHearsSoAlsoWhereMuchIsUnderWay) {
   EXPECT_EQ(too_much.error().reason, "OVERLOADED");
 }
 
-// Answers that nobody takes off the hands of whoever carries them.
+// Keeps responses without releasing them, as the gateway must when a client does not read.
 class HeldAnswers : public ::testing::Test {
  protected:
   static constexpr std::size_t kMaxBytes = 400'000;
@@ -81,7 +82,7 @@ class HeldAnswers : public ::testing::Test {
   std::vector<base::Result<service::Answer>> held_;
 };
 
-TEST_F(HeldAnswers, AReadWithoutRoomIsRefusedAndAWriteIsAnswered) {
+TEST_F(HeldAnswers, FullBudgetRefusesReadsBeforeWrites) {
   const std::string body(base::kMaxBodyBytes, 'x');
   for (int i = 0; i < 5; ++i) {
     (void)api_.send(alice_, "alice", body);
@@ -125,7 +126,7 @@ TEST_F(HeldAnswers, AReadWithoutRoomIsRefusedAndAWriteIsAnswered) {
   EXPECT_TRUE(api_.call<v1::SendMessageResponse>(send, alice_.authorization()));
 }
 
-TEST_F(HeldAnswers, OfReadsKeepNoWriteFromBeingBegunHoweverMuchTheyAre) {
+TEST_F(HeldAnswers, ReadResponsesNeverBlockWrites) {
   const auto held = api_.service->answers()->charge(10 * kMaxBytes);
   EXPECT_FALSE(api_.call<v1::GetUnreadCountsResponse>(v1::GetUnreadCountsRequest(), alice_.authorization()));
   v1::LogInRequest log_in;
@@ -136,7 +137,7 @@ TEST_F(HeldAnswers, OfReadsKeepNoWriteFromBeingBegunHoweverMuchTheyAre) {
   (void)api_.send(alice_, "bob", "hello");
 }
 
-TEST_F(HeldAnswers, OfStreamsAreBoundedAndKeepNoWriteFromBeingBegun) {
+TEST_F(HeldAnswers, StreamResponsesAreBoundedAndNeverBlockWrites) {
   constexpr std::size_t kStreams = 40;
   const std::string event(base::kMaxBodyBytes, 'x');
   std::vector<std::unique_ptr<service::Outbox>> unread;
@@ -158,13 +159,13 @@ base::Error reader_too_slow() {
   return base::refused(base::Code::resource_exhausted, "STREAM_TOO_SLOW", "Too slow.");
 }
 
-// A carrier that ends a stream at its deadline is still fed for a while.
-TEST(Outbox, TakesNothingOnceItHasEnded) {
+// When the gateway ends a stream at its deadline, the service may keep sending to the stream for a while.
+TEST(Outbox, RejectsMessagesAfterFinish) {
   service::Outbox outbox(10, 1'000, [] {});
   ASSERT_TRUE(outbox.send("before"));
   outbox.finish(base::refused(base::Code::deadline_exceeded, "DEADLINE_EXCEEDED", "Over."));
   EXPECT_FALSE(outbox.send("after")) << "its end would be put off";
-  outbox.finish(reader_too_slow());  // as the service does then
+  outbox.finish(reader_too_slow());  // The service does this after a failed send().
   const auto last = outbox.next();
   ASSERT_TRUE(last.message);
   EXPECT_EQ(last.message->bytes, "before");
@@ -173,7 +174,7 @@ TEST(Outbox, TakesNothingOnceItHasEnded) {
   EXPECT_EQ(end->reason, "DEADLINE_EXCEEDED");
 }
 
-TEST(Outbox, GivesNothingMoreOnceAMessageWasNotWritten) {
+TEST(Outbox, DiscardsQueuedMessagesAfterCutOff) {
   service::Outbox outbox(10, 1'000, [] {});
   ASSERT_TRUE(outbox.send("not written"));
   ASSERT_TRUE(outbox.send("after it"));
@@ -187,7 +188,7 @@ TEST(Outbox, GivesNothingMoreOnceAMessageWasNotWritten) {
   EXPECT_EQ(next.end->reason, "STREAM_TOO_SLOW");
 }
 
-TEST(Outbox, WhoHoldsMuchIsCutOffAndTheOthersAreNot) {
+TEST(Outbox, CutsOffSlowReadersButKeepsServingFastOnes) {
   constexpr std::size_t kMaxBytes = 4UL * 1024 * 1024;
   const auto budget = std::make_shared<service::AnswerBudget>(kMaxBytes);
   const auto open = [&] {
@@ -223,9 +224,9 @@ TEST(Outbox, WhoHoldsMuchIsCutOffAndTheOthersAreNot) {
   EXPECT_EQ(budget->used_bytes(), 0U);
 }
 
-TEST(Overload, WaitingPasswordsAreBounded) {
+TEST(Overload, PasswordQueueIsBounded) {
   auto options = quick_options();
-  options.password_cost.passes = 20'000;  // long enough to fill the queue behind the first
+  options.password_cost.passes = 20'000;  // Slow enough that the queue fills up during the first hash.
   options.max_waiting_passwords = 1;
   Api api(options);
   std::vector<std::future<base::Result<std::string>>> calls;
@@ -251,7 +252,7 @@ TEST(Overload, WaitingPasswordsAreBounded) {
   EXPECT_GE(refused, 1);
 }
 
-TEST(Overload, ADeadlineThatHasPassedIsNotBegun) {
+TEST(Overload, WriteWithExpiredDeadlineIsNotProposed) {
   Api api;
   const User alice = api.create("alice");
   v1::SendMessageRequest request;
@@ -267,7 +268,7 @@ TEST(Overload, ADeadlineThatHasPassedIsNotBegun) {
   EXPECT_EQ(api.node.writes(), writes);
 }
 
-TEST(Overload, ASessionThatThisNodeDoesNotKnowYetIsLookedForBehindABarrier) {
+TEST(Overload, SessionMissingFromTheLocalStateIsLookedUpAfterAReadBarrier) {
   Api api;
   const User alice = api.create("alice");
   api.node.freeze_stale_reads(true);
@@ -282,7 +283,7 @@ TEST(Overload, ASessionThatThisNodeDoesNotKnowYetIsLookedForBehindABarrier) {
   ASSERT_TRUE(bytes);
   v1::LogInResponse session;
   ASSERT_TRUE(session.ParseFromString(*bytes));
-  // Stale reads of this node do not show the session; a stale read and a write with it work all the same.
+  // The frozen state does not contain the new session. A stale read and a write must still succeed with it.
   v1::ListMessagesRequest stale;
   stale.set_stale(true);
   EXPECT_TRUE(api.call<v1::ListMessagesResponse>(stale, "Bearer " + session.token()));
@@ -293,7 +294,7 @@ TEST(Overload, ASessionThatThisNodeDoesNotKnowYetIsLookedForBehindABarrier) {
   api.node.freeze_stale_reads(false);
 }
 
-TEST(Overload, ManyCallsOfEndedSessionsShareOneBarrierAtATime) {
+TEST(Overload, CallsWithEndedSessionsShareOneReadBarrierAtATime) {
   Api api;
   const User alice = api.create("alice");
   ASSERT_TRUE(api.call<v1::LogOutResponse>(v1::LogOutRequest(), alice.authorization()));
@@ -319,8 +320,8 @@ TEST(Overload, ManyCallsOfEndedSessionsShareOneBarrierAtATime) {
   EXPECT_EQ(api.node.linearizable_reads(), before + 2) << "one in flight, the others share the next";
 }
 
-// J6 and J22 (docs/testing.md) as far as this layer goes: an unknown outcome stays one.
-TEST(Overload, J6_AnUnknownOutcomeIsToldAsSuch) {
+// The service's part of J6 and J22 (tests/scenarios.md): it passes on the node's outcome unchanged.
+TEST(Overload, J6_UnknownOutcomeIsReportedAsUnknown) {
   Api api;
   const User alice = api.create("alice");
   api.node.lose_next_reply();

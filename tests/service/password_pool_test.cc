@@ -1,4 +1,5 @@
-// PasswordPool: right, wrong, nobody there, and no memory to find out, which is neither.
+// Tests PasswordPool: verification results, the order of its queue, its default cost, and running out of
+// memory.
 #include "service/password_pool.h"
 
 #include <gtest/gtest.h>
@@ -42,7 +43,7 @@ class Passwords : public ::testing::Test {
   PasswordPool pool_{{.passes = 1, .memory_size_bytes = kMemory_bytes}, 1, 10};
 };
 
-// While it lives, this process gets no more than some MiB on top of what it has.
+// While this object exists, the process's address space can grow by only a quarter of what one hash needs.
 class NoMoreMemory {
  public:
   NoMoreMemory() {
@@ -61,7 +62,7 @@ class NoMoreMemory {
   rlimit before_{};
 };
 
-TEST(PasswordQueue, ServesTheLeastSuspectFirstAndRefusesTheMost) {
+TEST(PasswordQueue, ServesTheLeastSuspiciousFirstAndRefusesTheMostSuspicious) {
   const auto later = std::chrono::steady_clock::now() + std::chrono::minutes(5);
   std::latch is_busy(1);
   std::latch may_go_on(1);
@@ -85,8 +86,8 @@ TEST(PasswordQueue, ServesTheLeastSuspectFirstAndRefusesTheMost) {
   EXPECT_EQ(order, (std::vector<std::string>{"guesser refused", "owner", "wave", "crowd", "crowd"}));
 }
 
-// Whoever steals a state pays so much for each guess.
-TEST(PasswordCosts, AreByDefaultWhatLibsodiumAdvisesForLogIns) {
+// The cost determines how expensive each guess is for an attacker who has stolen the state.
+TEST(PasswordCosts, DefaultToLibsodiumsInteractiveLimits) {
   const PasswordCost cost = ServiceOptions().password_cost;
   EXPECT_EQ(cost.passes, crypto_pwhash_argon2id_OPSLIMIT_INTERACTIVE);
   EXPECT_EQ(cost.memory_size_bytes, crypto_pwhash_argon2id_MEMLIMIT_INTERACTIVE);
@@ -99,7 +100,7 @@ TEST(PasswordCosts, AreByDefaultWhatLibsodiumAdvisesForLogIns) {
   EXPECT_TRUE(hashed->starts_with("$argon2id$v=19$m=65536,t=2,p=1$")) << *hashed;
 }
 
-TEST_F(Passwords, RightWrongAndNobodyThere) {
+TEST_F(Passwords, AcceptsOnlyTheCorrectPasswordForAValidHash) {
   const auto hashed = hash("correct horse");
   ASSERT_TRUE(hashed.has_value());
   EXPECT_EQ(verify(*hashed, "correct horse"), base::Result<bool>(true));
@@ -108,15 +109,15 @@ TEST_F(Passwords, RightWrongAndNobodyThere) {
   EXPECT_EQ(verify("$argon2id$v=19$m=65536,t=1,p=1$no", "correct horse"), base::Result<bool>(false));
 }
 
-// Strings that libsodium made, of any cost, mean the same to it and to the pool.
-TEST_F(Passwords, OfAnotherCostAsWell) {
+// The pool must verify a hash string from libsodium with the cost stored in that string, not with its own.
+TEST_F(Passwords, VerifiesHashesWithADifferentCost) {
   std::array<char, crypto_pwhash_STRBYTES> text{};
   ASSERT_EQ(crypto_pwhash_str(text.data(), "other", 5, 3, 1UL << 20), 0);
   EXPECT_EQ(verify(text.data(), "other"), base::Result<bool>(true));
   EXPECT_EQ(verify(text.data(), "otter"), base::Result<bool>(false));
 }
 
-TEST_F(Passwords, WithoutMemoryItIsAnErrorAndNotAWrongPassword) {
+TEST_F(Passwords, OutOfMemoryIsAnErrorRatherThanAWrongPassword) {
   const auto hashed = hash("correct horse");
   ASSERT_TRUE(hashed.has_value());
   base::Result<bool> answer = true;

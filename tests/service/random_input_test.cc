@@ -1,5 +1,5 @@
-// Seeded random input: valid requests of every method with one field or one byte changed. Nothing crashes,
-// and whatever is refused has changed no row of any table but the results.
+// Fuzzes every API method with valid requests in which one field or one byte is mutated. The service must not
+// crash, and a refused request must change nothing except stored results and the records of failed logins.
 #include <SQLiteCpp/SQLiteCpp.h>
 #include <google/protobuf/descriptor.h>
 #include <google/protobuf/dynamic_message.h>
@@ -23,17 +23,18 @@ using google::protobuf::Message;
 constexpr std::uint32_t kSeed = 20'261'120;
 constexpr int kRoundsPerMethod = 60;
 
-// Columns that move with every entry of the log, also with one that was refused.
+// Columns that change with every log entry, even if its command is refused.
 constexpr std::array<std::string_view, 6> kMovesWithTheLog = {
-    "state.applied",          // its position
-    "state.cluster_time_ms",  // its stamp
-    "state.wall_unix_ms",     // the same
-    "state.results",          // the rows of `result`, which remembers refusals
-    "state.hash",             // of them, too
-    "state.hash_position",    // its position
+    "state.applied",          // The applied position.
+    "state.cluster_time_ms",  // The entry's timestamp.
+    "state.wall_unix_ms",     // The entry's timestamp.
+    "state.results",          // The number of stored results, which include refusals.
+    "state.hash",             // The state hash, which covers the stored results.
+    "state.hash_position",    // The position that the hash refers to.
 };
 
-// Every row of every table, in text; but `result`, and those that count wrong passwords.
+// Returns all rows as sorted text, except for stored results, failed logins (table `guess`) and the audit
+// entries for wrong passwords (action 7).
 std::vector<std::string> all_rows(const std::string& path) {
   const SQLite::Database db(path, SQLite::OPEN_READONLY);
   std::vector<std::string> tables;
@@ -80,7 +81,7 @@ struct Counts {
 
 class RandomInput : public ::testing::TestWithParam<std::size_t> {};
 
-TEST_P(RandomInput, ChangesNothingThatIsRefused) {
+TEST_P(RandomInput, RefusedRequestsChangeNothing) {
   google::protobuf::SetLogHandler(nullptr);
   const auto& method = service::methods()[GetParam()];
   const auto* type = google::protobuf::DescriptorPool::generated_pool()->FindMessageTypeByName(
@@ -119,7 +120,8 @@ TEST_P(RandomInput, ChangesNothingThatIsRefused) {
       EXPECT_EQ(all_rows(api.node.state_path()), rows) << method.name << " round " << round;
       continue;
     }
-    // Still a valid request: what it changed is its right.
+    // The mutated request was still valid, so it may have changed the state. If it ended the user's session,
+    // continue with a new account.
     if (!api.call<v1::GetStatusResponse>(v1::GetStatusRequest(), user.authorization())) {
       user = api.create("mallory" + std::to_string(round + 1));
       message_id = api.send(user, user.name, "before").id();

@@ -1,4 +1,5 @@
-// Retries with the same request_id: docs/protocol.md, rule 5; docs/testing.md, J5 and J16.
+// Tests retries with the same request id through the service. See rule 5 in docs/protocol.md, and scenarios
+// J5 and J16 in tests/scenarios.md.
 #include <gtest/gtest.h>
 
 #include "tests/service/api.h"
@@ -6,7 +7,7 @@
 namespace parley::test {
 namespace {
 
-// Calls twice with the same bytes: the first reply is lost, the second must be the first result.
+// Sends the request twice. The node loses the first response, and this function returns the second.
 template <class Response, class Request>
 base::Result<Response> lose_and_retry(Api& api, const Request& request, const std::string& authorization) {
   api.node.lose_next_reply();
@@ -18,7 +19,7 @@ base::Result<Response> lose_and_retry(Api& api, const Request& request, const st
   return api.call<Response>(request, authorization);
 }
 
-TEST(Retry, J5_LogOutGetsItsFirstResultAlthoughItsTokenIsNoLongerGood) {
+TEST(Retry, J5_LogOutReturnsFirstResultAfterItsSessionEnded) {
   Api api;
   const User alice = api.create("alice");
   v1::LogOutRequest request;
@@ -26,7 +27,7 @@ TEST(Retry, J5_LogOutGetsItsFirstResultAlthoughItsTokenIsNoLongerGood) {
   const auto retried = lose_and_retry<v1::LogOutResponse>(api, request, alice.authorization());
   ASSERT_TRUE(retried) << retried.error().message;
   EXPECT_GT(retried->position(), 0U);
-  // Through a node that never met this session.
+  // The retry also works through another Service, which has never cached this session.
   service::Service other(api.node, quick_options());
   std::promise<base::Result<std::string>> elsewhere;
   other.call(*service::find_method("parley.v1.AccountService", "LogOut"), request.SerializeAsString(),
@@ -37,14 +38,14 @@ TEST(Retry, J5_LogOutGetsItsFirstResultAlthoughItsTokenIsNoLongerGood) {
   v1::LogOutResponse response;
   ASSERT_TRUE(response.ParseFromString(*answer));
   EXPECT_EQ(response.position(), retried->position());
-  // Another request of the ended session is no retry.
+  // A new request id is not a retry, so the ended session is refused.
   request.set_request_id(fresh_request_id(api.node));
   const auto refused = api.call<v1::LogOutResponse>(request, alice.authorization());
   ASSERT_FALSE(refused);
   EXPECT_EQ(refused.error().code, base::Code::unauthenticated);
 }
 
-TEST(Retry, J5_ChangePasswordGetsItsFirstResultAlthoughThePasswordIsNoLongerGood) {
+TEST(Retry, J5_ChangePasswordReturnsFirstResultAfterThePasswordChanged) {
   Api api;
   const User alice = api.create("alice");
   v1::ChangePasswordRequest request;
@@ -57,7 +58,7 @@ TEST(Retry, J5_ChangePasswordGetsItsFirstResultAlthoughThePasswordIsNoLongerGood
   EXPECT_FALSE(api.call<v1::ChangePasswordResponse>(request, alice.authorization()));
 }
 
-TEST(Retry, J5_DeleteAccountGetsItsFirstResultAlthoughNothingIsLeft) {
+TEST(Retry, J5_DeleteAccountReturnsFirstResultAfterTheAccountIsDeleted) {
   Api api;
   const User alice = api.create("alice");
   v1::DeleteAccountRequest request;
@@ -70,7 +71,7 @@ TEST(Retry, J5_DeleteAccountGetsItsFirstResultAlthoughNothingIsLeft) {
   EXPECT_FALSE(api.call<v1::DeleteAccountResponse>(request, alice.authorization()));
 }
 
-TEST(Retry, J5_ASendGetsItsFirstResultAlthoughItsRecipientWasDeletedSince) {
+TEST(Retry, J5_SendReturnsFirstResultAfterTheRecipientIsDeleted) {
   Api api;
   const User alice = api.create("alice");
   const User bob = api.create("bob");
@@ -90,7 +91,7 @@ TEST(Retry, J5_ASendGetsItsFirstResultAlthoughItsRecipientWasDeletedSince) {
   EXPECT_EQ(retried->message().recipient_id(), bob.id);
 }
 
-TEST(Retry, J5_CreateAccountWithTheSamePasswordOpensASessionAtTheFirstPosition) {
+TEST(Retry, J5_CreateAccountWithTheSamePasswordReturnsFirstPositionAndASession) {
   Api api;
   v1::CreateAccountRequest request;
   request.set_name("alice");
@@ -104,7 +105,7 @@ TEST(Retry, J5_CreateAccountWithTheSamePasswordOpensASessionAtTheFirstPosition) 
   EXPECT_TRUE(api.call<v1::GetStatusResponse>(v1::GetStatusRequest(), "Bearer " + retried->token()));
 }
 
-TEST(Retry, J5_CreateAccountWithAnotherPasswordHearsNothingOfTheFirst) {
+TEST(Retry, J5_CreateAccountWithAnotherPasswordRevealsNothingAboutTheFirst) {
   Api api;
   v1::CreateAccountRequest request;
   request.set_name("alice");
@@ -116,7 +117,7 @@ TEST(Retry, J5_CreateAccountWithAnotherPasswordHearsNothingOfTheFirst) {
   ASSERT_FALSE(refused);
   EXPECT_EQ(refused.error().code, base::Code::invalid_argument);
   EXPECT_TRUE(refused.error().position.is_none());
-  // The same words as for any other content.
+  // If reusing the request id with another name is refused, the error code is the same.
   v1::CreateAccountRequest other = request;
   other.set_name("bob");
   const auto reused = api.call<v1::CreateAccountResponse>(other);
@@ -125,7 +126,7 @@ TEST(Retry, J5_CreateAccountWithAnotherPasswordHearsNothingOfTheFirst) {
   }
 }
 
-TEST(Retry, ASendIsAppliedOnceHoweverOftenItIsSent) {
+TEST(Retry, RepeatedSendIsAppliedOnce) {
   Api api;
   const User alice = api.create("alice");
   v1::SendMessageRequest request;
@@ -165,8 +166,9 @@ TEST(Retry, ARefusalDecidedInTheLogIsFinal) {
   EXPECT_TRUE(first.error().is_final());
 }
 
-// J16, of ids ahead: never executed, and told the server's time.
-TEST(Retry, J16_ARequestIdFarAheadIsRefusedWithTheServersTime) {
+// J16: a request id from the future is not executed. The error carries the server's time, from which the
+// client can make a valid id.
+TEST(Retry, J16_RequestIdFarInTheFutureIsRefusedWithTheServerTime) {
   Api api;
   const User alice = api.create("alice");
   v1::SendMessageRequest request;
@@ -183,7 +185,7 @@ TEST(Retry, J16_ARequestIdFarAheadIsRefusedWithTheServersTime) {
   EXPECT_TRUE(api.call<v1::SendMessageResponse>(request, alice.authorization()));
 }
 
-TEST(Retry, AWriteWithoutRequestIdWorksEachTime) {
+TEST(Retry, WritesWithoutRequestIdAreNotDeduplicated) {
   Api api;
   const User alice = api.create("alice");
   const auto first = api.send(alice, "alice", "same words");

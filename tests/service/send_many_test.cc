@@ -1,4 +1,4 @@
-// SendMessages: many writes in one call, each with its own answer.
+// Tests SendMessages, which sends many messages in one call and returns a separate result for each.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -36,7 +36,7 @@ class SendMany : public ::testing::Test {
   v1::SendMessagesRequest request_;
 };
 
-TEST_F(SendMany, EachHasItsPlaceInTheirOrder) {
+TEST_F(SendMany, MessagesGetPositionsInRequestOrder) {
   for (const char* body : {"one", "two", "three"}) {
     add("bob", body);
   }
@@ -65,7 +65,7 @@ class GroupRecorder : public service::Executor {
   const std::uint64_t writes_before_;
 };
 
-TEST_F(SendMany, ALargeCallGoesInGroupsWhileAnotherSessionIsActive) {
+TEST_F(SendMany, LargeCallIsProposedInGroupsWhileAnotherSessionIsActive) {
   for (int i = 0; i < 150; ++i) {
     add("bob", "a line of an import");
   }
@@ -84,7 +84,7 @@ TEST_F(SendMany, ALargeCallGoesInGroupsWhileAnotherSessionIsActive) {
   EXPECT_THAT(groups_after_a_send_by(alice_), ElementsAre(150U));
 }
 
-TEST_F(SendMany, OneThatIsRefusedStopsNoOther) {
+TEST_F(SendMany, RefusedMessageDoesNotStopTheOthers) {
   add("bob", "one");
   add("nobody-there", "two");
   add("bob", "three");
@@ -98,7 +98,7 @@ TEST_F(SendMany, OneThatIsRefusedStopsNoOther) {
   EXPECT_THAT(received(), ElementsAre("one", "three"));
 }
 
-TEST_F(SendMany, ARetryFindsWhatWasSentAlsoAfterLoggingOut) {
+TEST_F(SendMany, RetryReturnsFirstResultsEvenAfterLogOut) {
   add("bob", "one");
   const auto first = send();
   add("bob", "two");
@@ -116,7 +116,7 @@ TEST_F(SendMany, ARetryFindsWhatWasSentAlsoAfterLoggingOut) {
   EXPECT_THAT(received(), ElementsAre("one", "two"));
 }
 
-TEST_F(SendMany, WhatCannotBeReadIsRefusedWithAll) {
+TEST_F(SendMany, InvalidMessageOrCountFailsTheWholeCall) {
   add("bob", "one");
   add("bob", "");
   const auto empty = send();
@@ -132,7 +132,7 @@ TEST_F(SendMany, WhatCannotBeReadIsRefusedWithAll) {
   EXPECT_THAT(received(), ElementsAre());
 }
 
-TEST_F(SendMany, WhatStopsThemAllIsTheCallsError) {
+TEST_F(SendMany, ErrorSharedByAllMessagesBecomesTheCallsError) {
   add("bob", "one");
   add("bob", "two");
   v1::LogOutRequest log_out;

@@ -1,5 +1,5 @@
-// Whoever uses the chat stays logged in: each kind of use extends a session, once a day, and nobody waits for
-// it.
+// Tests SessionRenewer through the service. Reads, writes and open streams all extend a session, at most once
+// a day, and no call waits for the renewal.
 #include <gtest/gtest.h>
 
 #include <functional>
@@ -20,7 +20,7 @@ service::ServiceOptions always_looking() {
   return options;
 }
 
-// Cluster time passes, as the leader's Tick has it.
+// Advances cluster time by applying a Tick command, as the leader does.
 void pass(Api& api, std::int64_t ms) {
   api.node.advance_clock_ms(ms);
   api.node.write(chat::Tick{}, {}, [](const base::Result<chat::CommandResult>&) {});
@@ -40,7 +40,7 @@ void use_for_three_months(Api& api, const std::function<void()>& use) {
   }
 }
 
-TEST(SessionUse, WhoeverReadsStaysLoggedIn) {
+TEST(SessionRenewal, ReadsKeepASessionAlive) {
   Api api(always_looking());
   const User alice = api.create("alice");
   const User bob = api.create("bob");
@@ -49,14 +49,14 @@ TEST(SessionUse, WhoeverReadsStaysLoggedIn) {
   EXPECT_FALSE(is_let_in(api, bob)) << "who did not look in for 30 days logs in again";
 }
 
-TEST(SessionUse, WhoeverWritesStaysLoggedIn) {
+TEST(SessionRenewal, WritesKeepASessionAlive) {
   Api api(always_looking());
   const User alice = api.create("alice");
   use_for_three_months(api, [&] { (void)api.send(alice, "alice", "a note"); });
   EXPECT_TRUE(is_let_in(api, alice));
 }
 
-TEST(SessionUse, AnOpenWatchIsUse) {
+TEST(SessionRenewal, OpenStreamKeepsASessionAlive) {
   for (const char* method : {"Watch", "WatchStatus"}) {
     Api api(always_looking());
     const User alice = api.create("alice");
@@ -69,7 +69,7 @@ TEST(SessionUse, AnOpenWatchIsUse) {
   }
 }
 
-TEST(SessionUse, OneWriteADay) {
+TEST(SessionRenewal, ProposesOneRenewalADay) {
   Api api(always_looking());
   const User alice = api.create("alice");
   const auto writes_of_a_day = [&] {
@@ -86,7 +86,7 @@ TEST(SessionUse, OneWriteADay) {
   }
 }
 
-TEST(SessionUse, NobodyWaitsForItAndOneIsUnderWay) {
+TEST(SessionRenewal, CallsDoNotWaitAndShareOneRenewal) {
   Api api;
   const User alice = api.create("alice");
   pass(api, kDay_ms);
@@ -98,8 +98,9 @@ TEST(SessionUse, NobodyWaitsForItAndOneIsUnderWay) {
   api.node.hold_answers(false);
 }
 
-// The streams of a node have their heartbeats together, and on the day of an upgrade all sessions are old.
-TEST(SessionUse, OfManyFewAreRenewedAtOnceAndNobodyIsForgotten) {
+// All streams on a node send their heartbeats together, and right after an upgrade all sessions are due for
+// renewal.
+TEST(SessionRenewal, LimitsConcurrentRenewalsButEventuallyRenewsAll) {
   Api api;
   std::vector<User> users;
   for (int i = 0; i < 40; ++i) {
@@ -121,7 +122,7 @@ TEST(SessionUse, OfManyFewAreRenewedAtOnceAndNobodyIsForgotten) {
   EXPECT_EQ(api.node.writes() - before, users.size());
 }
 
-TEST(SessionUse, NothingIsProposedInVainOrToANodeThatDoesNotKnowIt) {
+TEST(SessionRenewal, RequiresAWritableFreshStateAndSupportByAllMembers) {
   Api api(always_looking());
   const User alice = api.create("alice");
   pass(api, kDay_ms);

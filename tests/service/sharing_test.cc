@@ -1,4 +1,5 @@
-// Tests what sessions share: the serialized views of an event, and the node's read queue.
+// Tests two resources that sessions share: the serialized views of an event (EventViewCache), and the node's
+// read queue (ReadThrottle).
 #include <gtest/gtest.h>
 
 #include <chrono>
@@ -17,7 +18,7 @@ namespace {
 using namespace std::chrono_literals;
 
 // Account 1 sent the message, 2 and 3 reacted, 4 joined after the quoted message, and 5 caused the event.
-TEST(EventViews, EveryViewerGetsExactlyTheirOwnView) {
+TEST(EventViewCache, EveryViewerGetsExactlyTheirOwnView) {
   chat::MessageDetails details;
   details.reply_to = {.id = chat::MessageId(20), .sender = chat::AccountId(1), .text = "before 4 joined"};
   details.reactions = {{.emoji = "a", .accounts = {chat::AccountId(2)}},
@@ -52,7 +53,7 @@ class ThrottledReads : public ::testing::Test {
   bool admit(const ReadThrottle::Key& key = {}) {
     return throttle_->admit(key, [this](const auto& permit) { in_node_.push_back(permit); });
   }
-  // Ends `count` reads while keeping a long backlog.
+  // Queues a long backlog of reads, and then completes `count` reads that each report `query_time`.
   void run_reads(int count, std::chrono::nanoseconds query_time) {
     for (int i = 0; i < 1'000; ++i) {
       EXPECT_TRUE(admit());
@@ -68,14 +69,14 @@ class ThrottledReads : public ::testing::Test {
   std::deque<std::shared_ptr<ReadThrottle::Permit>> in_node_;
 };
 
-TEST_F(ThrottledReads, ExpensiveReadsEnterOneAtATimeAndCheapOnesTogether) {
+TEST_F(ThrottledReads, AdmitsExpensiveReadsOneAtATimeAndCheapReadsTogether) {
   run_reads(100, 10ms);
   EXPECT_EQ(in_node_.size(), 1U);
   run_reads(100, 40us);
   EXPECT_GT(in_node_.size(), 90U);
 }
 
-TEST_F(ThrottledReads, ABacklogIsBoundedAndDelaysNobodyElse) {
+TEST_F(ThrottledReads, BacklogIsBoundedAndDoesNotDelayOtherSessionsOrStaleReads) {
   std::size_t admitted = 0;
   while (admitted < 100'000 && admit()) {
     ++admitted;

@@ -1,4 +1,4 @@
-// Watch and WatchStatus through the service.
+// Tests the service's streaming methods: Watch, WatchStatus, and the permission check of Backup.
 #include <gtest/gtest.h>
 
 #include "tests/service/api.h"
@@ -13,7 +13,7 @@ std::unique_ptr<service::StreamHandle> open(Api& api, const Request& request, co
                            request.SerializeAsString(), {.authorization = user.authorization()}, recorder);
 }
 
-TEST(Watch, BeginsWithAHeartbeatAndThenBringsWhatHappens) {
+TEST(Watch, SendsAHeartbeatFirstAndThenLiveEvents) {
   Api api;
   const User alice = api.create("alice");
   const User bob = api.create("bob");
@@ -56,7 +56,7 @@ TEST(Watch, ResumesAfterAPosition) {
   EXPECT_EQ(event->message().request_id(), second.request_id());
 }
 
-TEST(Watch, AnotherClustersPositionIsAResync) {
+TEST(Watch, AnotherClustersPositionCausesAResync) {
   Api api;
   const User alice = api.create("alice");
   v1::WatchRequest request;
@@ -80,7 +80,7 @@ TEST(Watch, EndsWithItsSession) {
   EXPECT_EQ(end->code, base::Code::unauthenticated);
 }
 
-TEST(Watch, NeedsALivingSession) {
+TEST(Watch, NeedsAValidSession) {
   Api api;
   const User alice = api.create("alice");
   ASSERT_TRUE(api.call<v1::LogOutResponse>(v1::LogOutRequest(), alice.authorization()));
@@ -93,7 +93,7 @@ TEST(Watch, NeedsALivingSession) {
   EXPECT_EQ(nobody->wait_for_end()->code, base::Code::unauthenticated);
 }
 
-TEST(Watch, APositionThatNothingCanHaveIsRefused) {
+TEST(Watch, RejectsOutOfRangePosition) {
   Api api;
   const User alice = api.create("alice");
   v1::WatchRequest request;
@@ -120,7 +120,7 @@ TEST(Watch, ASlowReaderIsCutOff) {
   EXPECT_EQ(api.node.watchers(), 0U) << "the node has let go of it";
 }
 
-TEST(Watch, ClosingItEndsTheSubscription) {
+TEST(Watch, ClosingTheStreamEndsTheSubscription) {
   Api api;
   const User alice = api.create("alice");
   const auto recorder = std::make_shared<Recorder>();
@@ -144,7 +144,7 @@ TEST(Watch, ShutdownEndsAllStreams) {
   EXPECT_EQ(refused.error().code, base::Code::unavailable);
 }
 
-TEST(WatchStatus, RepeatsItselfAndEndsWithItsSession) {
+TEST(WatchStatus, RepeatsUntilItsSessionEnds) {
   Api api;
   const User alice = api.create("alice");
   v1::WatchStatusRequest request;
@@ -173,7 +173,7 @@ TEST(WatchStatus, TheIntervalIsBounded) {
   EXPECT_EQ(end->field, "interval_ms");
 }
 
-TEST(Backup, IsForOperatorsAndSaysSoByName) {
+TEST(Backup, IsDeniedToNonOperatorsWithAnErrorThatNamesTheMethod) {
   Api api;
   const auto recorder = std::make_shared<Recorder>();
   const auto handle = open(api, v1::BackupRequest(), User{}, recorder);
