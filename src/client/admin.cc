@@ -58,6 +58,7 @@ base::Result<void> Admin::back_up(const AdminCall& call,
   grpc::ClientContext context;
   const std::stop_callback at_stop(call.stop, [&context] { context.TryCancel(); });
   std::optional<base::Error> silence;
+  // The watchdog cancels the backup if the node stops responding to status requests.
   std::jthread watching([&](const std::stop_token& over) {
     std::mutex mutex;
     std::unique_lock lock(mutex);
@@ -80,7 +81,7 @@ base::Result<void> Admin::back_up(const AdminCall& call,
     context.TryCancel();
   }
   const grpc::Status end = pieces->Finish();
-  watching = {};
+  watching = {};  // Stops and joins the thread.
   if (!taken || end.ok()) {
     return taken;
   }

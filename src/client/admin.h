@@ -1,6 +1,6 @@
-// Admin: what an operator may ask of the node on this machine, over the socket in its data folder. No token
-// is needed: who may open the socket may do all of it. Each call is made once. Owned by: the program. One
-// thread; every call blocks it.
+// AdminClient sends an operator's requests to the node on this machine, over the admin socket in the node's
+// data folder. No token is needed, because any process that can open the socket may call every method. Unlike
+// Client, it never retries. Each call blocks. Use an AdminClient from one thread.
 #pragma once
 
 #include <chrono>
@@ -19,18 +19,18 @@ namespace parley::client {
 
 struct AdminCall {
   std::chrono::milliseconds timeout{10'000};
-  std::stop_token stop;  // asks the call to end at once
+  std::stop_token stop;  // Cancels the call.
 };
 
 class Admin {
  public:
-  // The error is errno.
+  // Connects to the admin socket in `data_folder`. Returns errno on failure.
   [[nodiscard]] static std::expected<Admin, int> connect(const std::string& data_folder);
   ~Admin();
   Admin(Admin&&) noexcept;
   Admin& operator=(Admin&&) noexcept;
 
-  // Any unary method, named by its request.
+  // write() and read() call any unary method of the API. The type of `request` selects the method.
   template <class Response>
   WriteOutcome<Response> write(const google::protobuf::Message& request, const AdminCall& call) {
     auto answer = read<Response>(request, call);
@@ -51,13 +51,14 @@ class Admin {
     return response;
   }
   base::Result<v1::GetStatusResponse> status(const AdminCall& call);
-  // For as long as it takes; a node that hangs is given up after `call.timeout` without a sign of life. An
-  // error of `take` ends it.
+  // Streams a backup and passes each piece to `on_piece`. The stream has no deadline. Instead, the node's
+  // status is requested every second, and the backup fails if such a request gets no response within
+  // `call.timeout`. An error from `on_piece` cancels the backup and is returned.
   base::Result<void> back_up(const AdminCall& call,
                              const std::function<base::Result<void>(const v1::BackupResponse&)>& take);
 
  private:
-  // Nothing: it is answered.
+  // Makes one unary call. Returns nullopt on success.
   std::optional<base::Error> ask(const google::protobuf::Message& request,
                                  google::protobuf::Message& response, const AdminCall& call);
 

@@ -1,5 +1,5 @@
-// AttemptError: how one attempt of a call failed, and what it tells about the write it carried.
-// Owned by: nobody, a value. Any thread.
+// AttemptError describes how one attempt of a call failed, and whether the request may have reached the
+// server. An attempt is one try at one server. A call consists of one or more attempts.
 #pragma once
 
 #include <cstdint>
@@ -9,21 +9,24 @@
 namespace parley::client {
 
 enum class Reached : std::uint8_t {
-  no,        // no connection: the server never saw this attempt
-  answered,  // the server answered, with ErrorInfo, or that it knows no such call
-  maybe,     // neither: it broke on the way, or what answered is not ours
+  no,        // There was no connection, so the server never saw this attempt.
+  answered,  // The server responded with an ErrorInfo, or responded that it has no such method.
+  maybe,     // The call broke off, or the error did not come from a Parley node.
 };
 
 struct AttemptError {
   base::Error error;
   Reached reached = Reached::maybe;
-  bool is_stranger = false;  // no node of the caller's cluster answered, so it did nothing; another one may
+  // True if the server is not a client port of the caller's cluster (see ForeignServers). Such a server did
+  // not execute the request, and another server may succeed.
+  bool is_stranger = false;
 };
 
-// The reason of a server that is no node's client port. Ours, not a node's.
+// The error reason for a gRPC server that is not a node's client port. The client library generates this
+// reason; nodes never send it.
 inline constexpr const char* kNoClientPort = "NO_CLIENT_PORT";
 
-// Of errors that another node, or the same one a moment later, may not give.
+// Returns true if a retry may succeed, either at another node or later at the same node.
 [[nodiscard]] bool is_worth_another_attempt(const AttemptError& attempt);
 
 }  // namespace parley::client

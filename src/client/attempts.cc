@@ -55,6 +55,8 @@ bool Attempts::is_nobody_there(Time now) const {
 }
 
 std::optional<Attempts::Time> Attempts::next(Time now, milliseconds asked_to_wait) const {
+  // Retry at once until every server has been tried or a node has returned an error. After that, back off
+  // exponentially.
   milliseconds pause{0};
   const int rounds = made_ / static_cast<int>(servers_);
   if (answered_ > 0 || rounds > 0) {

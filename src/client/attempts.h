@@ -1,7 +1,7 @@
-// Attempts (private to clients and loads): what a call knows after some attempts at its servers, and what
-// follows: another one and when, or the end, and what is told then. What becomes of a write is
-// WriteProgress's to say. Owned by: one call of a client. Knows no network and no clock: the caller says what
-// time it is.
+// RetryState records the failed attempts of one call. It decides whether and when to retry, and which error
+// to report if the call gives up. WriteOutcomeTracker, not this class, decides the outcome of a write.
+//
+// Passive and not thread-safe. Internal to src/client and src/load.
 #pragma once
 
 #include <chrono>
@@ -20,39 +20,41 @@ class Attempts {
 
   struct Limits {
     Time deadline;
-    // Once every server has refused to be connected to for this long, or was a stranger, nobody is there.
-    // Empty: somebody may come back.
+    // The cluster counts as unreachable once every server has refused connections, or been foreign, for this
+    // long. If unset, the cluster never counts as unreachable.
     std::optional<std::chrono::milliseconds> nobody_after;
   };
 
   Attempts(std::size_t servers, Limits limits) : servers_(servers), limits_(limits), strangers_(servers) {}
 
-  // The next one goes to this server.
+  // Records that a new attempt goes to `server`.
   void begin(std::size_t server);
-  // Where the last one went: the next goes to another.
+  // The server of the latest attempt, which the next attempt should avoid.
   [[nodiscard]] std::optional<std::size_t> last_server() const { return last_server_; }
   [[nodiscard]] int made() const { return made_; }
   [[nodiscard]] Time deadline() const { return limits_.deadline; }
-  // By then the last one has to be connected, so that there is time left for an answer.
+  // The time by which an attempt must be connected, so that enough time is left for a response.
   [[nodiscard]] Time connected_by() const { return limits_.deadline - shortest_; }
 
-  // The last one failed. Returns how the call has to take it: what it says of one server may be the answer of
-  // all.
+  // Records that the latest attempt failed, and returns the failure that the call should act on. That is
+  // `failure` itself, unless all servers have now proved to be foreign. Then it is their final error.
   [[nodiscard]] AttemptError failed(AttemptError failure, bool was_refused, Time now);
-  // With less time left, no further one is begun.
+  // No further attempt starts unless more than `min_time` remains until the deadline.
   void need(std::chrono::milliseconds shortest) { shortest_ = shortest; }
 
   [[nodiscard]] bool is_nobody_there(Time now) const;
-  // When the next one begins, which the server may ask to be later. Nothing: there is no time for one.
+  // Returns when to start the next attempt, or nullopt if there is no time for another. `retry_after` is the
+  // minimum delay that the server asked for.
   [[nodiscard]] std::optional<Time> next(Time now, std::chrono::milliseconds asked_to_wait) const;
 
-  // What a person is told in the end: what a node said of the cluster tells more than which other one is dead
-  // or a stranger. The outcome stays that of `error`.
+  // Returns the most useful error to show when the call gives up with `error`. If the latest attempt hit a
+  // dead or foreign server, an earlier error such as "no leader" explains more and is returned instead. The
+  // result always keeps the outcome of `error`.
   [[nodiscard]] base::Error to_tell(base::Error error) const;
   [[nodiscard]] const Strangers& strangers() const { return strangers_; }
 
  private:
-  // The last attempt, as far as it says nothing of the cluster.
+  // How the latest attempt failed. Only an `informative` failure is always reported as it is.
   enum class Last : std::uint8_t { said_something, reached_nobody, was_stranger };
 
   void note_presence(bool is_somebody, Time now);
@@ -63,12 +65,12 @@ class Attempts {
   std::optional<std::size_t> last_server_;
   Last last_ = Last::said_something;
   int made_ = 0;
-  int answered_ = 0;  // with an error of a node of ours
+  int answered_ = 0;  // The number of errors returned by nodes of the caller's cluster.
   Strangers strangers_;
-  std::optional<base::Error> newest_;       // of those that are no strangers
-  std::optional<base::Error> unavailable_;  // of a node that answered, and cannot serve anybody now
-  // Servers where nobody was, one after another with nothing else between, and when the last of all was found
-  // so.
+  std::optional<base::Error> newest_;       // The latest error of a server that is not foreign.
+  std::optional<base::Error> unavailable_;  // The latest UNAVAILABLE error that a node itself returned.
+  // The servers that refused the connection or were foreign. Any other kind of failure clears the set.
+  // `all_absent_at_` is the time at which the set came to include every server.
   std::set<std::size_t> absent_;
   std::optional<Time> all_absent_at_;
 };

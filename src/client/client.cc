@@ -26,7 +26,8 @@ namespace {
 using std::chrono::milliseconds;
 using std::chrono::steady_clock;
 
-// Of a write that was refused: a shorter one is not answered in time, and its outcome would be unknown.
+// A write that has only been refused so far is not retried with less time left than this. Such a short
+// attempt would time out, and turn a definite refusal into an unknown outcome.
 constexpr milliseconds kShortestAttempt{100};
 
 std::size_t first_server(const ClientOptions& options) {
@@ -37,8 +38,8 @@ base::Error no_connection(const std::string& server) {
   return base::refused(base::Code::unavailable, "NO_CONNECTION", "cannot connect to " + server);
 }
 
-// What no node takes is not sent, so it is certain that nothing happened. If gRPC refused it there, its error
-// would not tell: it says the same of an answer that is too large to be taken.
+// Rejects an oversized request before it is sent, so that the outcome is a definite refusal. gRPC's own size
+// error would leave the outcome unknown, because gRPC reports the same error for an oversized response.
 std::optional<base::Error> refusal_of_size(const google::protobuf::MessageLite& request) {
   const std::size_t size_bytes = request.ByteSizeLong();
   if (size_bytes <= base::kMaxRequestBytes) {
@@ -116,8 +117,8 @@ Attempts Client::Impl::begin(const CallOptions& call) const {
 
 std::optional<AttemptError> Client::Impl::attempt(Attempts& attempts, const CallOptions& call,
                                                   const Message& request, Message& response) {
-  // After a failure another server, in the call's own order: a call never waits for one that is known to be
-  // bad.
+  // Avoid the server of this call's previous attempt, so that a retry does not wait for a server that has
+  // just failed.
   const std::size_t server = pick(attempts.last_server());
   const milliseconds longest = options_.attempt_timeout * (1 << std::min(attempts.made(), 5));
   attempts.begin(server);
@@ -141,6 +142,7 @@ std::optional<AttemptError> Client::Impl::attempt(Attempts& attempts, const Call
   }
   AttemptError failure = to_attempt_error(status, connection.name());
   const bool is_well = failure.reached == Reached::answered && !failure.is_stranger;
+  // Do not count a failure against the server if the caller's cancellation may have caused it.
   if (is_well || failure.is_stranger || !call.stop.stop_requested()) {
     note(server, is_well);
   }
@@ -199,7 +201,7 @@ BareOutcome Client::Impl::write(Message& request, Message& response, const CallO
     if (!call.unknown_before) {
       return Refused{*std::move(refusal)};
     }
-    refusal->outcome = base::Outcome::unknown;  // of this request_id, which was used before
+    refusal->outcome = base::Outcome::unknown;  // The earlier call with this request id is still unresolved.
     return Unknown{.error = *std::move(refusal), .request_id = request_id};
   }
   WriteProgress progress(call.unknown_before, own_id_unix_ms);
@@ -209,7 +211,8 @@ BareOutcome Client::Impl::write(Message& request, Message& response, const CallO
     if (!failure) {
       return {};
     }
-    // An account that is made again with another password is told the same, and is there.
+    // REQUEST_ID_REUSED normally proves that this request was never executed. CreateAccount is the exception:
+    // repeating it with a different password gives the same error, although the account was created.
     const bool is_of_another = request.GetDescriptor() != v1::CreateAccountRequest::descriptor() &&
                                failure->error.reason == "REQUEST_ID_REUSED";
     const Next next = is_of_another ? progress.on_id_of_another(failure->error) : progress.on_error(*failure);
@@ -249,7 +252,7 @@ std::optional<base::Error> Client::Impl::read(const Message& request, Message& r
                                                   .cluster_id());
     }
     base::Error error = failure->error;
-    error.outcome = base::Outcome::refused;  // a read changes nothing
+    error.outcome = base::Outcome::refused;  // A read changes nothing, so its outcome is never unknown.
     if (auto nobody = nobody_listens(attempts)) {
       return nobody;
     }
@@ -276,7 +279,7 @@ std::optional<base::Error> Client::read_into(Impl::Message& response, const Impl
   return impl_->read(request, response, call);
 }
 
-// NOLINTBEGIN(bugprone-macro-parentheses): types and names cannot stand in parentheses
+// NOLINTBEGIN(bugprone-macro-parentheses): the arguments are types and names, which cannot be parenthesized
 #define PARLEY_CLIENT_WRITE(name, Method)                                                                 \
   WriteOutcome<v1::Method##Response> Client::name(v1::Method##Request request, const CallOptions& call) { \
     return write<v1::Method##Response>(std::move(request), call);                                         \

@@ -1,9 +1,10 @@
-// Client: Parley's API over several servers. Every call goes to a living node, is tried again at another one
-// when that fails, with the same request_id, until its time is over.
-// Owned by: the program; outlives its Watches. Any thread; every call blocks its caller.
+// Client calls Parley's API on a cluster, with failover. When an attempt fails, the call is retried at
+// another server with the same request id, until it succeeds, fails for good or times out.
 //
-// A write ends as Done, Refused or Unknown (client/outcome.h); a read as an answer or an Error. LogIn has no
-// request_id: trying it again opens another session, which does no harm.
+// A write ends as Done, Refused or Unknown (client/outcome.h). A read returns a response or an Error. LogIn
+// has no request id, so a retry may open a second session, which is harmless.
+//
+// Thread-safe. Every call blocks its caller. A Client must outlive the Watch objects that use it.
 #pragma once
 
 #include <chrono>
@@ -26,37 +27,38 @@
 namespace parley::client {
 
 struct ClientOptions {
-  std::vector<base::Address> servers;         // at least one
-  std::string token;                          // empty: not logged in
-  std::chrono::milliseconds timeout{10'000};  // of a whole call, all attempts together
-  // Of the first attempt; each further one has twice as long. A node that waits for a leader, and has to give
-  // up the old one first, says so after 2.6 s: no attempt is to end just then, with its outcome unknown.
+  std::vector<base::Address> servers;         // Must not be empty.
+  std::string token;                          // Empty if not logged in.
+  std::chrono::milliseconds timeout{10'000};  // For a whole call, including all retries.
+  // The timeout of a call's first attempt. It doubles with each retry. A node that loses its leader needs up
+  // to 2.6 s to report that there is none. The default is longer, so that a write gets this definite refusal
+  // instead of timing out with an unknown outcome.
   std::chrono::milliseconds attempt_timeout{4'000};
   std::chrono::milliseconds connect_timeout{1'000};
   std::chrono::milliseconds keepalive_interval{2'000};
   std::chrono::milliseconds keepalive_timeout{1'500};
   SkipTimes skip;
-  RequestIds::Clock unix_ms;                // empty: the system's clock
-  std::optional<std::size_t> first_server;  // empty: at random
-  std::optional<tls::Trust> tls;            // empty: in clear
+  RequestIds::Clock unix_ms;                // If empty, the system clock is used.
+  std::optional<std::size_t> first_server;  // An index into `servers`. Random if unset.
+  std::optional<tls::Trust> tls;            // If unset, connections are not encrypted.
 };
 
-// Told between two attempts.
+// Describes a failed attempt to CallOptions::on_retry.
 struct Retry {
-  std::string server;  // that failed
-  base::Error error;   // its outcome is that of the whole write so far
-  int attempts = 0;    // so far
+  std::string server;  // The server at which the attempt failed.
+  base::Error error;   // For a write, `error.outcome` covers all attempts so far.
+  int attempts = 0;    // The number of attempts so far.
 };
 
 struct CallOptions {
-  std::optional<std::chrono::milliseconds> timeout;  // instead of the client's
-  std::stop_token stop;                              // asks the call to end at once
-  std::function<void(const Retry&)> on_retry;        // runs on the caller's thread
-  // Once every server has refused to be connected to for this long, or was no use (client/strangers.h), the
-  // call ends: nobody is there. Empty: it waits for one to come back, until its time is over. A write that
-  // may have happened always waits.
+  std::optional<std::chrono::milliseconds> timeout;  // Overrides ClientOptions::timeout.
+  std::stop_token stop;                              // Cancels the call.
+  std::function<void(const Retry&)> on_retry;        // Runs on the caller's thread.
+  // The call fails early once every server has refused connections, or been foreign (client/strangers.h), for
+  // this long. If unset, the call keeps retrying until its timeout. A write whose outcome is unknown never
+  // fails early in this way.
   std::optional<std::chrono::milliseconds> nobody_after;
-  bool unknown_before = false;  // the request's own request_id was used before, and that ended as Unknown
+  bool unknown_before = false;  // Set this if an earlier call with the same request id ended as Unknown.
 };
 
 class Client {
@@ -68,12 +70,13 @@ class Client {
 
   void set_token(std::string token);
   [[nodiscard]] std::string token() const;
-  // The cluster that the first read answered for, which is pinned: a read that another cluster answers is
-  // FAILED_PRECONDITION, reason OTHER_CLUSTER. Empty: none yet.
+  // Returns the cluster id from the first read response, or an empty string before that. The id is pinned: a
+  // later read that another cluster answers fails with FAILED_PRECONDITION and the reason OTHER_CLUSTER.
   [[nodiscard]] std::string cluster_id() const;
   [[nodiscard]] std::size_t server_count() const;
 
-  // Any unary method, named by its request. A request_id that is empty is made here.
+  // write() and read() call any unary method of the API. The type of `request` selects the method. write()
+  // generates a request id if the request's own is empty.
   template <class Response>
   WriteOutcome<Response> write(auto request, const CallOptions& call = {}) {
     Response response;
@@ -88,13 +91,13 @@ class Client {
     }
     return response;
   }
-  // The same for who knows the types only as it runs.
+  // Like write() and read(), for callers that know the message types only at run time.
   BareOutcome write_into(google::protobuf::Message& response, google::protobuf::Message& request,
                          const CallOptions& call);
   std::optional<base::Error> read_into(google::protobuf::Message& response,
                                        const google::protobuf::Message& request, const CallOptions& call);
 
-  // The most common ones by name.
+  // Shorthands for the most common methods.
   WriteOutcome<v1::CreateAccountResponse> create_account(v1::CreateAccountRequest, const CallOptions& = {});
   WriteOutcome<v1::LogInResponse> log_in(v1::LogInRequest, const CallOptions& = {});
   WriteOutcome<v1::LogOutResponse> log_out(v1::LogOutRequest, const CallOptions& = {});
@@ -116,7 +119,7 @@ class Client {
                                                               const CallOptions& = {});
   base::Result<v1::GetStatusResponse> get_status(const v1::GetStatusRequest&, const CallOptions& = {});
 
-  // For Watch, which shares servers and token.
+  // Exposed for Watch, which shares this client's connections and token.
   class Impl;
   [[nodiscard]] Impl& impl() { return *impl_; }
 

@@ -1,5 +1,5 @@
-// Client::Impl (private): the loop of attempts that every call runs through, and what Watch shares with it.
-// Owned by: a Client. Any thread.
+// Client::Impl holds the retry loop that every call runs through, and the connections, server list and token
+// that a Client shares with its Watch objects. Thread-safe. Internal to src/client.
 #pragma once
 
 #include <grpcpp/client_context.h>
@@ -31,13 +31,13 @@ class Client::Impl {
   BareOutcome write(Message& request, Message& response, const CallOptions& call);
   std::optional<base::Error> read(const Message& request, Message& response, const CallOptions& call);
 
-  // Shared with Watch.
+  // Watch uses the following methods too.
   [[nodiscard]] const ClientOptions& options() const { return options_; }
   [[nodiscard]] const Connection& connection(std::size_t server) const { return *connections_[server]; }
   [[nodiscard]] std::size_t pick(std::optional<std::size_t> avoid);
   void note(std::size_t server, bool well);
   void authorize(grpc::ClientContext& context) const;
-  // Nothing, or the error that this is another cluster than the pinned one.
+  // Pins the first non-empty cluster id. Returns an error if `cluster_id` is not empty and differs from it.
   [[nodiscard]] std::optional<base::Error> check_cluster(const std::string& cluster_id);
 
   void set_token(std::string token);
@@ -46,19 +46,21 @@ class Client::Impl {
 
  private:
   [[nodiscard]] Attempts begin(const CallOptions& call) const;
+  // Picks a server and sends the request once. Returns nullopt on success.
   [[nodiscard]] std::optional<AttemptError> attempt(Attempts& attempts, const CallOptions& call,
                                                     const Message& request, Message& response);
-  // Waits for the next attempt. False: there is none.
+  // Calls `call.on_retry` and sleeps until the next attempt is due. Returns false if the call was cancelled
+  // or has no time left.
   [[nodiscard]] bool may_go_on(const Attempts& attempts, const CallOptions& call,
                                const base::Error& error) const;
-  // The error that ends a call because nobody is there.
+  // If the cluster counts as unreachable, returns an error that lists the servers that were tried.
   [[nodiscard]] std::optional<base::Error> nobody_listens(const Attempts& attempts) const;
 
   const ClientOptions options_;
   RequestIds request_ids_;
   base::HostFinder hosts_;
   std::vector<std::unique_ptr<Connection>> connections_;
-  mutable std::mutex mutex_;  // guards what follows
+  mutable std::mutex mutex_;  // Guards the fields below.
   ServerList servers_;
   std::string token_;
   std::string cluster_id_;

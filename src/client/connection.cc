@@ -10,6 +10,7 @@
 namespace parley::client {
 namespace {
 
+// How long to wait for a channel that had already failed to connect again.
 constexpr std::chrono::milliseconds kSecondChance{100};
 
 grpc::ChannelArguments channel_arguments(Keepalive keepalive) {
@@ -17,16 +18,17 @@ grpc::ChannelArguments channel_arguments(Keepalive keepalive) {
   arguments.SetInt(GRPC_ARG_KEEPALIVE_TIME_MS, static_cast<int>(keepalive.interval.count()));
   arguments.SetInt(GRPC_ARG_KEEPALIVE_TIMEOUT_MS, static_cast<int>(keepalive.timeout.count()));
   arguments.SetInt(GRPC_ARG_HTTP2_MAX_PINGS_WITHOUT_DATA, 0);
-  // Retries are ours: only they know which outcome is unknown.
+  // Disable gRPC's retries. Only this library's retries keep track of whether a write's outcome is unknown.
   arguments.SetInt(GRPC_ARG_ENABLE_RETRIES, 0);
-  // An HTTP proxy of the environment is for the web, not for nodes on loopback or a private network.
+  // Ignore an HTTP proxy set in the environment. Such a proxy is meant for the internet, not for nodes on
+  // loopback or a private network.
   arguments.SetInt(GRPC_ARG_ENABLE_HTTP_PROXY, 0);
   arguments.SetInt(GRPC_ARG_INITIAL_RECONNECT_BACKOFF_MS, 100);
   arguments.SetInt(GRPC_ARG_MIN_RECONNECT_BACKOFF_MS, 1'000);
   arguments.SetInt(GRPC_ARG_MAX_RECONNECT_BACKOFF_MS, 1'000);
-  // Two clients in one process each notice a dead connection for themselves.
+  // Do not share connections between clients in one process, so that each client detects failures by itself.
   arguments.SetInt(GRPC_ARG_USE_LOCAL_SUBCHANNEL_POOL, 1);
-  arguments.SetUserAgentPrefix("parley");  // the device, in lists of sessions
+  arguments.SetUserAgentPrefix("parley");  // Session lists show this as the device.
   return arguments;
 }
 
@@ -45,7 +47,7 @@ Connection::Connection(base::Address address, Keepalive keepalive, base::HostFin
       keepalive_(keepalive),
       hosts_(hosts),
       tls_(std::move(tls)) {
-  (void)line();  // begins to look for it
+  (void)line();  // Starts resolving the host name.
 }
 
 Connection::LinePtr Connection::in_use() const {
@@ -57,7 +59,7 @@ Connection::LinePtr Connection::line_to(const std::string& target) const {
   const std::scoped_lock lock(mutex_);
   if (!line_ || line_->target != target) {
     grpc::ChannelArguments arguments = channel_arguments(keepalive_);
-    // The target is in numbers: this is the name that a certificate has to prove.
+    // `target` holds numeric addresses, so set the name that the server's certificate must match.
     const std::string name =
         tls_ && !tls_->name.empty() ? base::to_string(base::Address{tls_->name, address_.port}) : name_;
     arguments.SetString(GRPC_ARG_DEFAULT_AUTHORITY, name);
@@ -98,9 +100,10 @@ Connected Connection::connect(std::chrono::steady_clock::time_point deadline) co
 // static
 Connected Connection::connect(grpc::Channel& channel, std::chrono::steady_clock::time_point deadline) {
   grpc_connectivity_state state = channel.GetState(true);
-  // An old failure says nothing about now: the server may have come back while the channel waits. gRPC goes
-  // on calling it a failure while it dials again, and also when that is refused at once, so only a success
-  // can be waited for, and not for long: the channel goes on dialling, and a later call finds it ready.
+  // An earlier failure may be out of date, because the server may have come back during the channel's
+  // backoff. So reconnect now. gRPC stays in TRANSIENT_FAILURE while it reconnects, and also if that fails,
+  // so only a success can be observed. Wait only briefly for it: the channel keeps reconnecting in the
+  // background, and a later call finds it ready.
   if (state == GRPC_CHANNEL_TRANSIENT_FAILURE) {
     grpc::experimental::ChannelResetConnectionBackoff(&channel);
     const auto until = std::min<std::chrono::steady_clock::time_point>(

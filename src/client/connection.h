@@ -1,6 +1,6 @@
-// Connection (private to clients and loads): one server's channel and stubs, made anew when the server's name
-// has come to mean another place. Calls keep the channel that they were begun on. Owned by: a client. Any
-// thread.
+// Connection holds the gRPC channel and stubs for one server. It replaces the channel when the channel is
+// disconnected and the server's host name resolves to different addresses. Calls in progress keep the channel
+// on which they started. Thread-safe. Internal to src/client and src/load.
 #pragma once
 
 #include <grpc/support/time.h>
@@ -21,30 +21,31 @@
 namespace parley::client {
 
 struct Keepalive {
-  std::chrono::milliseconds interval{2'000};  // a ping after this long without a word from the server
-  std::chrono::milliseconds timeout{1'500};   // and the connection is dead after this long without an answer
+  std::chrono::milliseconds interval{2'000};  // A ping is sent after this much silence from the server.
+  std::chrono::milliseconds timeout{1'500};   // The connection is closed if a ping's reply takes longer.
 };
 
 enum class Connected : std::uint8_t {
   yes,
-  refused,  // nobody listens there, or there is no way to it
-  no,       // nothing was heard in time
+  refused,  // Nothing listens at the address, there is no route to it, or the host name does not exist.
+  no,       // Neither success nor failure before the deadline.
 };
 
-// For gRPC, which would take the wall clock's time as well: that one may jump while somebody waits.
+// Converts to a deadline on gRPC's monotonic clock. gRPC also accepts wall-clock deadlines, but the wall
+// clock may jump during a call.
 [[nodiscard]] gpr_timespec to_grpc_deadline(std::chrono::steady_clock::time_point deadline);
 
 class Connection {
  public:
-  // `hosts` outlives it.
+  // `hosts` must outlive the connection.
   Connection(base::Address address, Keepalive keepalive, base::HostFinder& hosts,
              std::optional<tls::Trust> tls = {});
 
-  // Waits until the channel is ready. Otherwise nothing that was to be sent was sent.
+  // Waits until the channel is ready. If this fails, the caller can be sure that no request was sent.
   [[nodiscard]] Connected connect(std::chrono::steady_clock::time_point deadline) const;
 
   [[nodiscard]] const std::string& name() const { return name_; }
-  // To begin a call with. Nothing is waited for.
+  // These return the channel or a stub for starting a call. They do not wait for a connection.
   [[nodiscard]] std::shared_ptr<grpc::Channel> channel() const { return line()->channel; }
   [[nodiscard]] std::shared_ptr<v1::MessageService::Stub> messages() const { return stub(&Line::messages); }
   [[nodiscard]] std::shared_ptr<v1::ClusterService::Stub> cluster() const { return stub(&Line::cluster); }
@@ -58,6 +59,7 @@ class Connection {
   };
   using LinePtr = std::shared_ptr<const Line>;
 
+  // Returns a pointer to one of the stubs. The pointer keeps the whole Transport alive.
   template <class Stub>
   [[nodiscard]] std::shared_ptr<Stub> stub(std::unique_ptr<Stub> Line::* which) const {
     const LinePtr now = line();
@@ -65,9 +67,11 @@ class Connection {
   }
   [[nodiscard]] static Connected connect(grpc::Channel& channel,
                                          std::chrono::steady_clock::time_point deadline);
-  // The one in use if it is connected; else one to where the server was found last.
+  // Returns the current transport if it is connected, and otherwise a transport to the addresses that the
+  // host name last resolved to. Does not block.
   [[nodiscard]] LinePtr line() const;
   [[nodiscard]] LinePtr in_use() const;
+  // Returns the current transport, after replacing it if its target is not `target`.
   [[nodiscard]] LinePtr line_to(const std::string& target) const;
 
   const base::Address address_;
@@ -76,7 +80,7 @@ class Connection {
   base::HostFinder& hosts_;
   const std::optional<tls::Trust> tls_;
   mutable std::mutex mutex_;
-  mutable LinePtr line_;  // guarded by mutex_
+  mutable LinePtr line_;  // Guarded by mutex_.
 };
 
 }  // namespace parley::client

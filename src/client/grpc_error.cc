@@ -29,12 +29,13 @@ base::Code to_code(grpc::StatusCode code) {
   return number >= 0 && number <= 16 ? static_cast<base::Code>(number) : base::Code::unknown;
 }
 
-// Another cluster's nodes say this of our token, before they look at anything else.
+// A node of another cluster rejects our token with this reason, before it looks at the rest of the request.
 constexpr const char* kTokenOfAnotherCluster = "TOKEN_MALFORMED";
 
-// A server of gRPC that has no such method says so in no words, before anybody sees the request: on a peer
-// port, say. Nodes give their own errors ErrorInfo. The library on this side uses the same code, with words
-// of its own, for an answer that it cannot read: that write may have been done.
+// Returns true if the server has no such method, as on a peer port. gRPC then returns UNIMPLEMENTED with no
+// message and no details, and no handler has seen the request. Two other errors have the same code and must
+// not match. A node's own error has an ErrorInfo. The local gRPC library's error for a response that it
+// cannot parse has a message, and in that case the write may have been done.
 bool knows_no_such_call(const grpc::Status& status) {
   return status.error_code() == grpc::StatusCode::UNIMPLEMENTED && status.error_message().empty() &&
          status.error_details().empty();
@@ -59,7 +60,7 @@ AttemptError to_attempt_error(const grpc::Status& status, const std::string& ser
   if (!info) {
     error.outcome = base::Outcome::unknown;
     if (error.code == base::Code::deadline_exceeded) {
-      error.message = "no answer came";  // the library's words are its code's name
+      error.message = "no answer came";  // gRPC's message only repeats the name of the code.
     } else if (error.message.empty()) {
       error.message = base::to_string(error.code) + " without an explanation";
     }

@@ -1,4 +1,4 @@
-// Private to clients and loads: a status of gRPC as an AttemptError. Owned by: nobody. Any thread.
+// Converts a gRPC status to an AttemptError. Internal to src/client and src/load.
 #pragma once
 
 #include <grpcpp/support/status.h>
@@ -9,8 +9,9 @@
 
 namespace parley::client {
 
-// `status` is not OK, and of `server`. ErrorInfo is looked for in its details (google.rpc.Status); without
-// one the outcome is unknown and `reached` is maybe, unless the server says that it knows no such call.
+// `status` must not be OK. `server` is the name to use in error messages. The error's fields come from the
+// ErrorInfo in the status details (a google.rpc.Status). Without an ErrorInfo the outcome is unknown and the
+// delivery is uncertain, unless the server responded that it has no such method.
 [[nodiscard]] AttemptError to_attempt_error(const grpc::Status& status,
                                             const std::string& server = "the server");
 

@@ -12,18 +12,20 @@ namespace {
 
 using std::chrono::milliseconds;
 
-// An election takes less: who left a node for that would only move back.
+// Probing starts once the node has been out of contact with a majority for this long. An election takes less
+// time, and is no reason to leave a node.
 constexpr milliseconds kPatience{3'000};
-// A node whose disk has stalled takes writes, by way of the leader, and shows nothing of them. Left only for
-// one whose age is below kPatience: where all are slow nobody moves in a circle.
+// A writable node counts as far behind once its data is this old. For example, a node with a stalled disk
+// still forwards writes to the leader, but sends no events for them. The watch moves only to a node whose
+// data is younger than kGracePeriod, so watches do not circle between nodes that are all slow.
 constexpr milliseconds kBehind{6'000};
-// An answer is waited for no longer than this.
 constexpr milliseconds kAnswerLimit{1'500};
-// All others are asked at once, then after pauses that grow: where nobody has a majority, the watch stays.
+// The first round probes all other servers without a pause. The pause between rounds then doubles, from the
+// first value up to the second. If no server is in contact with a majority, the watch stays where it is.
 constexpr milliseconds kFirstProbePause{500};
 constexpr milliseconds kMostProbePause{4'000};
 
-// How long the node has heard of no majority; one that never has is as old as can be.
+// Returns the time since the node last heard from a majority, or the maximum duration if it never has.
 milliseconds age_of(const v1::AsOf& as_of) {
   return as_of.has_age_ms() ? milliseconds(as_of.age_ms()) : milliseconds::max();
 }
@@ -59,14 +61,15 @@ void MajorityProbe::on_heartbeat(const v1::Heartbeat& heartbeat, Time now) {
   is_needed_ = true;
   asked_ = 0;
   cluster_id_ = heartbeat.as_of().cluster_id();
-  // Also where the age does not grow: then it is something else that keeps the node from taking writes.
+  // Probe when the age would reach kGracePeriod, even if later heartbeats show that it has stopped growing.
+  // In that case the node is unwritable for some other reason.
   due_ = now + kPatience - std::min(kPatience, age_of(heartbeat.as_of()));
 }
 
 void MajorityProbe::ask() {
   due_ = Time::max();
   if (call_) {
-    return;  // of an earlier trouble; its answer sets the next time
+    return;  // An earlier probe is still in flight. Its response schedules the next one.
   }
   do {
     turn_ = (turn_ + 1) % count_;
@@ -86,7 +89,7 @@ std::optional<std::size_t> MajorityProbe::on_answer(Time now) {
     return std::nullopt;
   }
   const v1::GetStatusResponse& answer = call->response;
-  // Whoever is itself cut off may not know it yet.
+  // Check the age too, because a node that was cut off a moment ago still reports that it is writable.
   if (call->status.ok() && answer.writable() && age_of(answer.as_of()) < kPatience &&
       answer.cluster_id() == cluster_id_) {
     return call->server;

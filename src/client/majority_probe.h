@@ -1,7 +1,10 @@
-// MajorityProbe (private): while the node that serves a watch takes no writes, or is far behind, asks the
-// other servers in turn whether they do. A stream alone would stay there for ever: a node that is cut off
-// from the majority goes on with heartbeats. Owned by: a stream of a Watch, whose queue it uses. The watch's
-// thread alone.
+// MajorityProbe finds a better server for a watch whose node is cut off from the majority or far behind. Such
+// a node keeps sending heartbeats, so the stream never fails and the watch would stay there forever. While
+// the heartbeats show that the node is not writable or is far behind, the probe requests the status of each
+// other server in turn, until it finds one that is writable and up to date.
+//
+// Each stream of a Watch has one probe, which shares the stream's completion queue. Used only on the watch's
+// thread. Internal to src/client.
 #pragma once
 
 #include <grpcpp/completion_queue.h>
@@ -22,17 +25,17 @@ class MajorityProbe {
   using Time = std::chrono::steady_clock::time_point;
 
   MajorityProbe(Client::Impl& client, std::size_t here, grpc::CompletionQueue& queue);
-  ~MajorityProbe();  // nothing of it may be in the queue any more
+  ~MajorityProbe();  // The probe's request must no longer be pending in the queue.
   MajorityProbe(const MajorityProbe&) = delete;
   MajorityProbe& operator=(const MajorityProbe&) = delete;
 
-  // What the node itself says.
+  // Starts or stops probing, depending on a heartbeat from the watched node.
   void on_heartbeat(const v1::Heartbeat& heartbeat, Time now);
-  // When to ask(). Time::max(): there is no need to.
+  // Returns when to call send_probe(), or Time::max() if no probe is due.
   [[nodiscard]] Time due() const { return due_; }
-  // Asks the next server. The answer comes out of the queue, with this object as its tag.
+  // Requests the next server's status. The response arrives on the queue, with this object as its tag.
   void ask();
-  // It has come. The server that takes writes, if it does.
+  // Handles that response. Returns the probed server if the watch should move there.
   [[nodiscard]] std::optional<std::size_t> on_answer(Time now);
   void cancel();
 
@@ -46,9 +49,10 @@ class MajorityProbe {
   bool is_needed_ = false;
   std::string cluster_id_;
   Time due_ = Time::max();
-  std::size_t
-      turn_;  // from a random one on: the watches of a node that is cut off must not all go to the same
-  std::size_t asked_ = 0;  // since it was needed
+  // The server that was probed last. It starts at random, so that the watches of a cut-off node do not all
+  // move to the same server.
+  std::size_t turn_;
+  std::size_t asked_ = 0;  // Unsuccessful probes since probing started.
   std::unique_ptr<Call> call_;
 };
 

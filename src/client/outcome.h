@@ -1,5 +1,5 @@
-// WriteOutcome: what became of a write, as types that a caller cannot mix up (docs/protocol.md).
-// Owned by: nobody, values. Any thread.
+// The three outcomes of a write (docs/protocol.md). They are distinct types, so that a caller cannot mistake
+// an unknown outcome for a refusal.
 #pragma once
 
 #include <string>
@@ -9,27 +9,28 @@
 
 namespace parley::client {
 
+// The write took effect.
 template <class T>
 struct Done {
   T answer;
 };
 
-// Nothing happened, and nothing will: either the log decided so, or no attempt can have reached it.
+// The write had no effect and never will. Either a log entry refused it, or no attempt reached the log.
 struct Refused {
   base::Error error;
 };
 
-// It may have happened or may still happen. Asking again with this request_id tells, and is safe for 24
-// hours.
+// The write may have taken effect, or may still do so. To find out, retry it with this request id, which is
+// safe for 24 hours.
 struct Unknown {
   base::Error error;
-  std::string request_id;  // empty where the method has none
+  std::string request_id;  // Empty if the method has no request id.
 };
 
 template <class T>
 using WriteOutcome = std::variant<Done<T>, Refused, Unknown>;
 
-// The same where the answer is kept apart; `monostate`: done.
+// An outcome whose response is returned separately. `monostate` means that the write was done.
 using BareOutcome = std::variant<std::monostate, Refused, Unknown>;
 
 template <class T>

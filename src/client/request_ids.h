@@ -1,5 +1,6 @@
-// RequestIds: makes request ids (UUIDv7), by the server's time once a server has said that this machine's
-// clock is off. Owned by: a client. Any thread.
+// RequestIdGenerator creates request ids (UUIDv7). An id contains its creation time, and a cluster rejects
+// ids that are too old or too far ahead. Once a server has reported that the local clock is wrong, the
+// generator corrects for the difference. Thread-safe.
 #pragma once
 
 #include <atomic>
@@ -11,13 +12,13 @@ namespace parley::client {
 
 class RequestIds {
  public:
-  // Milliseconds since 1970; the system's clock by default.
+  // Returns Unix time in milliseconds. An empty function stands for the system clock.
   using Clock = std::function<std::int64_t()>;
 
   explicit RequestIds(Clock clock);
 
   [[nodiscard]] std::string make();
-  // `server_time_unix_ms` as an error carried it.
+  // Makes later ids follow the server's clock. The argument comes from an error's `server_time_unix_ms`.
   void learn(std::int64_t server_time_unix_ms);
   [[nodiscard]] std::int64_t clock_offset_ms() const { return offset_ms_.load(); }
 

@@ -29,7 +29,7 @@ std::size_t ServerList::pick(Time now, std::optional<std::size_t> avoid) {
       soonest = at;
     }
   }
-  // `avoid` alone is well: better that one than one that failed a moment ago.
+  // If `avoid` is the only healthy server, it is a better choice than a server that failed recently.
   if (avoid && servers_[*avoid].skipped_until <= now) {
     return *avoid;
   }

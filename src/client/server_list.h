@@ -1,6 +1,7 @@
-// ServerList: which server to ask next. Spreads calls in turn over those that are well, and skips one that
-// failed for a while, twice as long after each further failure.
-// Owned by: a client, which guards it. Knows no network and no clock: the caller says what time it is.
+// ServerList chooses the server for each attempt. It goes round-robin over the healthy servers. A server that
+// fails is skipped for a while, and that time doubles with each further failure.
+//
+// Passive and not thread-safe. Client::Impl guards it with a mutex.
 #pragma once
 
 #include <chrono>
@@ -10,6 +11,7 @@
 
 namespace parley::client {
 
+// How long a server is skipped after its first failure, and the limit up to which that time doubles.
 struct SkipTimes {
   std::chrono::milliseconds first{500};
   std::chrono::milliseconds most{8'000};
@@ -19,17 +21,18 @@ class ServerList {
  public:
   using Time = std::chrono::steady_clock::time_point;
 
-  // `start`: the first server that is asked, modulo `count`; at random, so that clients spread too.
+  // `start`, modulo `count`, is the first server to pick. Clients choose it at random, to spread their load.
   ServerList(std::size_t count, std::size_t start, SkipTimes skip);
 
-  // The next one in turn that is not skipped and is not `avoid`; if all are skipped, the one whose time ends
-  // first (another than `avoid` where there is one).
+  // Returns the next server in round-robin order that is neither skipped nor `avoid`. If there is none,
+  // returns `avoid` unless it is skipped too. Otherwise returns the server whose skip time ends first, which
+  // is `avoid` only if the list has no other server.
   [[nodiscard]] std::size_t pick(Time now, std::optional<std::size_t> avoid = std::nullopt);
 
   void failed(std::size_t server, Time now);
   void succeeded(std::size_t server);
 
-  // True if a server that is not skipped exists: asking at once makes sense.
+  // Returns true if at least one server is not being skipped.
   [[nodiscard]] bool any_well(Time now) const;
   [[nodiscard]] std::size_t count() const { return servers_.size(); }
 

@@ -1,7 +1,9 @@
-// Strangers (private): the servers that are no use to a call or a watch whatever their state: a port that
-// takes no clients' calls, a node of another cluster. The other servers are asked instead; what the strangers
-// say is the answer only once no other server is left.
-// Owned by: one call, or one watch. Its thread alone.
+// ForeignServers records which of the configured servers are foreign. A foreign server can never serve this
+// client: it is either not a client port (a peer port, for example) or a node of another cluster. A call or
+// watch moves on to the other servers, and treats a foreign server's error as final only once all servers are
+// foreign.
+//
+// Each call and each watch has its own instance. Not thread-safe. Internal to the client library.
 #pragma once
 
 #include <cstddef>
@@ -16,13 +18,14 @@ class Strangers {
  public:
   explicit Strangers(std::size_t servers) : servers_(servers) {}
 
-  // How an attempt at `server` failed. What it said before counts no longer.
+  // Records a failed attempt at `server`, replacing any earlier record of that server.
   void note(std::size_t server, const AttemptError& attempt);
 
   [[nodiscard]] bool are_all() const { return found_.size() == servers_; }
-  // What this server said, if it is a stranger.
+  // Returns the error of `server` if that server is foreign, and null otherwise.
   [[nodiscard]] const base::Error* find(std::size_t server) const;
-  // What to tell where they are all: a node's own words, if one is among them.
+  // Returns the error to report when all servers are foreign. An error from a node of another cluster is
+  // preferred to the error for a wrong port.
   [[nodiscard]] AttemptError answer() const;
 
  private:

@@ -10,8 +10,12 @@ namespace parley::client {
 namespace {
 
 constexpr std::size_t kChunksAtOnce = 4;
-constexpr std::chrono::milliseconds kQuickChunk{500};  // slower ones would only take each other's time
+// If a chunk keeps the transfer waiting for longer than this, only one chunk is sent at a time. On a slow
+// connection, parallel chunks would only compete for the bandwidth.
+constexpr std::chrono::milliseconds kQuickChunk{500};
 
+// Makes one call for each chunk of `file`. `fill` completes each request, and `on_response` receives the
+// responses in order. Stops at the first error.
 template <class Request, class Response>
 base::Result<void> each_chunk(Client& client, const v1::File& file, const CallOptions& call, auto fill,
                               auto take) {
@@ -24,7 +28,7 @@ base::Result<void> each_chunk(Client& client, const v1::File& file, const CallOp
       request.set_file_id(file.id());
       request.set_offset_bytes(std::exchange(offset_bytes, offset_bytes + base::kChunkBytes));
       if (done = fill(request); done) {
-        // Like a read, the write of a chunk has no outcome to be unsure of.
+        // Uploads use read() too. Writing a chunk is idempotent, so there is no unknown outcome to track.
         under_way.push_back(std::async(std::launch::async, [&, request = std::move(request)] {
           return client.read<Response>(request, call);
         }));

@@ -1,6 +1,8 @@
-// The bytes of a file, to the cluster and from it: a few chunks at once, each a call of its own that goes on
-// at any node. Owned by: nobody. Blocks its caller, on whose thread `next` and `take` run; `call.on_retry`
-// does not.
+// Uploads and downloads a file's contents. Each chunk is a separate call, which can fail over to any node,
+// and a few chunks are in flight at once.
+//
+// Both functions block. `source` and `sink` run on the caller's thread, but `call.on_retry` runs on other
+// threads.
 #pragma once
 
 #include <cstdint>
@@ -11,16 +13,18 @@
 
 namespace parley::client {
 
-// For a client that transfers: on a slow line one chunk takes longer than a node may otherwise be silent.
+// Returns `options` with timeouts that suit a file transfer. On a slow connection, one chunk can take longer
+// than the normal attempt and keepalive timeouts allow.
 [[nodiscard]] ClientOptions patient(ClientOptions options);
 
-// `next` gives exactly so many bytes. After an error, the same again does no harm.
+// Supplies the data of an upload. It must return exactly `size_bytes` bytes, starting at `offset_bytes`.
 using NextBytes =
     std::function<base::Result<std::string>(std::uint64_t offset_bytes, std::size_t size_bytes)>;
+// Uploads the contents of `file`. It is safe to repeat an upload that has failed.
 [[nodiscard]] base::Result<void> upload(Client& client, const v1::File& file, const CallOptions& call,
                                         const NextBytes& next);
 
-// `take` gets them in order.
+// Receives the chunks of a download, in order.
 using TakeBytes = std::function<base::Result<void>(const std::string& bytes)>;
 [[nodiscard]] base::Result<void> download(Client& client, const v1::File& file, bool stale,
                                           const CallOptions& call, const TakeBytes& take);

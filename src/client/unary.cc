@@ -10,6 +10,7 @@
 namespace parley::client {
 namespace {
 
+// Returns the gRPC path of the method Foo, whose request type is named FooRequest.
 std::string path_of(const google::protobuf::Descriptor& request,
                     const google::protobuf::Descriptor& response) {
   const std::string name = request.name().substr(0, request.name().rfind("Request"));
@@ -27,7 +28,7 @@ std::string path_of(const google::protobuf::Descriptor& request,
 grpc::Status call_unary(const std::shared_ptr<grpc::Channel>& channel, grpc::ClientContext& context,
                         const google::protobuf::Message& request, google::protobuf::Message& response) {
   const std::string path = path_of(*request.GetDescriptor(), *response.GetDescriptor());
-  // As generated stubs do.
+  // Generated stubs call this internal function in the same way.
   return grpc::internal::BlockingUnaryCall(
       channel.get(), {path.c_str(), grpc::internal::RpcMethod::NORMAL_RPC}, &context, request, &response);
 }

@@ -1,4 +1,5 @@
-// Private to client: any unary method of the API, named by its request. Owned by: nobody. Any thread; blocks.
+// Makes a blocking call to any unary method of the API, without a generated stub. Thread-safe. Internal to
+// src/client.
 #pragma once
 
 #include <google/protobuf/message.h>
@@ -9,7 +10,8 @@
 
 namespace parley::client {
 
-// A response of another method ends the process.
+// The type of `request` selects the method. Aborts the process if `response` is not that method's response
+// type.
 [[nodiscard]] grpc::Status call_unary(const std::shared_ptr<grpc::Channel>& channel,
                                       grpc::ClientContext& context, const google::protobuf::Message& request,
                                       google::protobuf::Message& response);

@@ -25,8 +25,8 @@ using std::chrono::steady_clock;
 constexpr milliseconds kFirstReconnectPause{50};
 constexpr milliseconds kMostReconnectPause{1'000};
 
-// One stream at one node, read with a limit on silence and on being cut off. Used by one thread; cancel() by
-// any.
+// One Watch call to one node. A read fails if the node is silent for too long, or if the MajorityProbe finds
+// a better server. Used only on the watch's thread, except for cancel(), which any thread may call.
 class Stream {
  public:
   Stream(Client::Impl& client, std::size_t server, const v1::WatchRequest& request)
@@ -37,7 +37,7 @@ class Stream {
   }
   Stream(const Stream&) = delete;
   Stream& operator=(const Stream&) = delete;
-  // Every operation that was started is taken from the queue before the stream goes.
+  // gRPC requires the completion queue to be drained before it is destroyed.
   ~Stream() {
     context_.TryCancel();
     probe_.cancel();
@@ -50,9 +50,9 @@ class Stream {
 
   void cancel() { context_.TryCancel(); }
 
-  // False: the stream is over; finish() says why.
+  // wait_started() and read() return false if the stream has ended. finish() then returns the reason.
   [[nodiscard]] bool started(milliseconds limit) { return take(limit); }
-  // `response` outlives the stream: where nothing came in time, the read is still under way.
+  // `response` must outlive the stream, because the read is still pending after a timeout.
   [[nodiscard]] bool read(v1::WatchResponse& response, milliseconds limit) {
     reader_->Read(&response, this);
     if (!take(limit)) {
@@ -63,7 +63,7 @@ class Stream {
     }
     return true;
   }
-  // The server to go on with, where this one is cut off from the majority.
+  // Returns the server to move to, if the stream ended because the probe found a better one.
   [[nodiscard]] std::optional<std::size_t> better() const { return better_; }
   [[nodiscard]] AttemptError finish() {
     if (better_) {
@@ -78,7 +78,7 @@ class Stream {
     reader_->Finish(&status, this);
     void* tag = nullptr;
     bool ok = false;
-    while (queue_.Next(&tag, &ok) && tag != this) {  // an answer to the probe may come first
+    while (queue_.Next(&tag, &ok) && tag != this) {  // The probe's response may arrive first.
     }
     if (status.ok()) {
       return {.error = base::refused(base::Code::unavailable, "STREAM_ENDED", "it ended the stream")};
@@ -87,6 +87,7 @@ class Stream {
   }
 
  private:
+  // Waits for the stream's pending operation to complete, and drives the probe meanwhile.
   bool take(milliseconds limit) {
     const auto silent_at = steady_clock::now() + limit;
     while (true) {
@@ -119,7 +120,7 @@ class Stream {
   bool silent_ = false;
 };
 
-// Of errors at which no other node would say anything else.
+// Returns true if every other node would return the same error, so that the watch must end.
 bool is_end(const AttemptError& attempt) {
   return attempt.reached == Reached::answered && !is_worth_another_attempt(attempt);
 }
@@ -143,7 +144,7 @@ class Watch::Impl {
   [[nodiscard]] std::uint64_t position() const { return position_.load(); }
 
  private:
-  // The present stream is known to others only while it lives.
+  // Publishes a stream in `stream_` for as long as this object exists, so that other threads can cancel it.
   class Present {
    public:
     Present(Impl& watch, Stream& stream) : watch_(watch) { set(&stream); }
@@ -161,7 +162,7 @@ class Watch::Impl {
 
   void run(const std::stop_token& stop) {
     std::optional<std::size_t> last_server;
-    int failures = 0;  // in a row
+    int failures = 0;  // Consecutive streams that made no progress.
     Strangers strangers(client_.options().servers.size());
     while (!stop.stop_requested()) {
       const auto chosen = std::exchange(next_server_, std::nullopt);
@@ -191,7 +192,7 @@ class Watch::Impl {
     }
   }
 
-  // Serves one stream to its end, and says why it ended.
+  // Opens a stream at `server` and delivers its events until it ends. Returns why it ended.
   AttemptError serve(std::size_t server, const std::stop_token& stop) {
     const Connection& connection = client_.connection(server);
     if (connection.connect(steady_clock::now() + client_.options().connect_timeout) != Connected::yes) {
@@ -217,8 +218,8 @@ class Watch::Impl {
           break;
         }
         if (response.has_resync()) {
-          // Again from now on; the handler is told when that stream has begun, so that nothing falls in
-          // between.
+          // Restart the watch at the present. on_resync() is called only after the new stream has started, so
+          // that no event is lost between the handler's reload and that stream.
           start_.after_position.reset();
           resync_is_due_ = true;
           return {.error = base::refused(base::Code::out_of_range, kResyncReason, "the position is too old")};
@@ -250,7 +251,7 @@ class Watch::Impl {
     }
   }
 
-  // What a node repeats, or sends late, is dropped: positions only rise.
+  // Passes a response to the handler, but drops events at or before the position that was already delivered.
   void deliver(const v1::WatchResponse& response) {
     const bool is_new = !start_.after_position || response.position() > *start_.after_position;
     if (!is_new && !response.has_heartbeat()) {
@@ -279,13 +280,13 @@ class Watch::Impl {
 
   Client::Impl& client_;
   WatchHandler& handler_;
-  WatchStart start_;  // of the next stream; the watch's thread alone
+  WatchStart start_;  // Where the next stream starts. Used only on the watch's thread.
   bool resync_is_due_ = false;
-  std::optional<std::size_t> next_server_;  // known to serve better than the one before
+  std::optional<std::size_t> next_server_;  // The better server that the probe found, if any.
   std::atomic<std::uint64_t> position_{0};
   std::mutex mutex_;
-  Stream* stream_ = nullptr;  // guarded
-  std::jthread thread_;       // last: it uses all of the above
+  Stream* stream_ = nullptr;  // Guarded by mutex_.
+  std::jthread thread_;       // Declared last, because the thread uses all other fields.
 };
 
 Watch::Watch(Client& client, WatchStart start, WatchHandler& handler)

@@ -1,6 +1,8 @@
-// Watch: the stream of one account's events, carried on from node to node: each event once, in order. It
-// leaves a node that is dead, silent, or cut off from the majority while another one is not. Owned by: the
-// program; ended before its Client. It has a thread of its own, which calls the handler.
+// Watch delivers one account's events to a handler, in order and each exactly once. It resumes the stream at
+// another node if the current node fails or goes silent. It also moves if the current node is cut off from
+// the majority, or far behind, while another node is not.
+//
+// A Watch runs its own thread, which calls the handler. It must be destroyed before its Client.
 #pragma once
 
 #include <chrono>
@@ -15,41 +17,44 @@
 
 namespace parley::client {
 
-// Called by the watch's thread, one call at a time.
+// Receives a watch's events. All methods are called on the watch's thread, one at a time.
 class WatchHandler {
  public:
   virtual ~WatchHandler() = default;
-  // A node serves the stream; `position` is where it starts. Called at every reconnect.
+  // Called whenever a node starts to serve the stream. `position` is the position at which that stream
+  // starts.
   virtual void on_connected(const std::string& server, std::uint64_t position) = 0;
-  // Any but a resync. Positions of all but heartbeats only rise.
+  // Called for each event and heartbeat, but not for a resync. The positions of events strictly increase. A
+  // heartbeat may repeat an earlier position.
   virtual void on_event(const v1::WatchResponse& event) = 0;
-  // Events were missed (or it is another cluster): what was shown has to be read again. The stream goes on,
-  // and has begun before this call, so nothing falls in between.
+  // Called if events were missed, or the start position belongs to another cluster. The handler must reload
+  // its data. The new stream is already open at this point, so no event is lost between the reload and the
+  // stream.
   virtual void on_resync() = 0;
-  // The stream broke; another node is asked.
+  // Called when a stream fails or cannot be opened. The watch then tries another node.
   virtual void on_trouble(const std::string& server, const base::Error& error) = 0;
-  // The last call: the session ended, or the server refuses for good.
+  // Called last, when the watch ends for good, for example because the session has ended.
   virtual void on_end(const base::Error& error) = 0;
 };
 
 struct WatchStart {
-  std::optional<std::uint64_t> after_position;  // nothing: from now on
-  std::string cluster_id;                       // that the position is from
-  // No word for this long, heartbeats included, and another node is asked.
+  std::optional<std::uint64_t> after_position;  // If unset, the watch starts at the present.
+  std::string cluster_id;                       // The cluster that `after_position` belongs to.
+  // The watch moves to another node if it receives nothing, not even a heartbeat, for this long.
   std::chrono::milliseconds silence_limit{6'000};
-  bool all_events = false;  // as in WatchRequest
+  bool all_events = false;  // See WatchRequest.all_events.
 };
 
 class Watch {
  public:
   Watch(Client& client, WatchStart start, WatchHandler& handler);
-  ~Watch();  // ends the stream and joins the thread
+  ~Watch();  // Cancels the stream and joins the thread.
   Watch(const Watch&) = delete;
   Watch& operator=(const Watch&) = delete;
 
-  // Breaks the present stream, as if its node had failed; the next one is opened at another node.
+  // Cancels the current stream as if its node had failed, so that the watch resumes at another node.
   void move();
-  // Of the last event or heartbeat that was handled.
+  // Returns the position of the last event or heartbeat that the handler has processed.
   [[nodiscard]] std::uint64_t position() const;
 
  private:

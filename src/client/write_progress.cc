@@ -17,20 +17,25 @@ bool is_worth_another_attempt(const AttemptError& attempt) {
     case internal:
     case unknown:
       return true;
-    case resource_exhausted:  // overload passes; a limit of the request itself names its field
+    case resource_exhausted:
+      // Overload is temporary. An error that names a field is about the request itself, and a full disk stays
+      // full until someone frees space, so neither is retried.
       return attempt.reached == Reached::answered && attempt.error.field.empty() &&
-             attempt.error.reason != "DISK_FULL";  // until somebody makes room
+             attempt.error.reason != "DISK_FULL";
     default:
       return false;
   }
 }
 
-// This call made the id a moment ago, by a clock that is far behind, and the log refused it as forgotten. No
-// attempt of this call can have happened before; but the node that answers may have sent the write twice, as
-// at a change of leader. Had the first been executed, its result was found now, since it is looked for before
-// anything is refused, and kept for 24 hours of cluster time. Only in the moment in which the results reach
-// their limit can one whose id is older than all others be forgotten at once: a node that has sent a write
-// twice tells no position then.
+// Returns true if the log rejected the id as forgotten only because this call generated it with a clock that
+// is far behind. Such a write was certainly not executed, so it is safe to retry under a new id.
+//
+// The id is new, so only this call can have used it. The node may still have forwarded the write twice, for
+// example after a change of leader. If the first copy had been executed, the second would have found its
+// stored result, because that lookup precedes every refusal and results are kept for 24 hours of cluster
+// time. The one exception is the moment at which the number of stored results reaches its limit, when the
+// result with the oldest id can be dropped at once. A node that forwarded a write twice therefore omits the
+// position from this error, and is_final() is false.
 bool WriteProgress::was_too_old_when_made(const base::Error& error) const {
   return own_id_unix_ms_ && error.reason == "REQUEST_ID_FORGOTTEN" && error.is_final() &&
          *own_id_unix_ms_ < error.server_time_unix_ms - base::kResultLifetime_ms;
@@ -60,7 +65,7 @@ Next WriteProgress::on_error(const AttemptError& attempt) {
     error_ = error;
     error_.outcome = base::Outcome::unknown;
   } else {
-    // Refused, of this attempt alone. After an unknown one it is only the newest trouble.
+    // Only this attempt was refused. If an earlier attempt's outcome is unknown, the write's stays unknown.
     error_ = error;
     error_.outcome = unknown_ ? base::Outcome::unknown : base::Outcome::refused;
   }
@@ -80,9 +85,9 @@ Next WriteProgress::on_error(const AttemptError& attempt) {
   if (is_worth_another_attempt(attempt)) {
     return Next::again;
   }
-  // A refusal without position after an unknown attempt: the first one may still be on its way, and a later
-  // answer may come from the log. What an unknown outcome is told by something else than a node of ours,
-  // asking again does not help.
+  // The error is not retryable. Retry anyway if a node responded and the outcome is unknown: the earlier
+  // attempt may still be in flight, and a later response may carry the log's decision. If the error did not
+  // come from a Parley node, a retry would not help.
   return unknown_ && attempt.reached == Reached::answered ? Next::again : Next::stop;
 }
 

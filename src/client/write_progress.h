@@ -1,7 +1,11 @@
-// WriteProgress: what is known about a write after some attempts with the same request_id (rule 6).
-// Invariants: (1) once one attempt is unknown, only an error with a position, or success, makes the outcome
-// known; (2) a new request_id is made only where it is certain that nothing happened under the old one.
-// Owned by: one call of a client. Knows no network and no clock.
+// WriteOutcomeTracker derives the outcome of a write from the errors of its attempts, and decides whether to
+// retry (rule 6). It keeps two invariants:
+//
+// 1. Once an attempt's outcome is unknown, a later refusal makes the write's outcome known only if the
+//    refusal has a log position, or if the request id belongs to another request.
+// 2. The request id is replaced only if it is certain that nothing was executed under the old id.
+//
+// Each call has its own instance. Passive and not thread-safe.
 #pragma once
 
 #include <cstdint>
@@ -12,25 +16,26 @@
 namespace parley::client {
 
 enum class Next : std::uint8_t {
-  stop,               // the answer is final, or asking again can tell nothing
-  again,              // with the same request_id
-  again_with_new_id,  // the id was made by a wrong clock: `error().server_time_unix_ms` is the right one
+  stop,               // The error is final, or a retry could not resolve the outcome.
+  again,              // Retry with the same request id.
+  again_with_new_id,  // The local clock is wrong. Make a new id from `error().server_time_unix_ms`.
 };
 
 class WriteProgress {
  public:
-  // `unknown_before`: an earlier call with this request_id ended as unknown.
-  // `own_id_unix_ms`: when the request_id was made, as it says itself, if this call made it and so may make
-  // another. Nothing: it is the caller's.
+  // `previously_unknown` is true if an earlier call with this request id ended as Unknown. If this call
+  // generated the request id itself, `own_id_unix_ms` is the time in that id. It is nullopt if the caller
+  // supplied the id, which then must not be replaced.
   WriteProgress(bool unknown_before, std::optional<std::int64_t> own_id_unix_ms)
       : unknown_(unknown_before), own_id_unix_ms_(own_id_unix_ms) {}
 
   [[nodiscard]] Next on_error(const AttemptError& attempt);
-  // Another request was decided under this request_id: this one never was, and never will be.
+  // Handles REQUEST_ID_REUSED. A different request already has this id, so this write was never executed and
+  // never will be.
   [[nodiscard]] Next on_id_of_another(const base::Error& error);
 
   [[nodiscard]] bool is_unknown() const { return unknown_; }
-  // The error to tell: the newest that fits the outcome.
+  // Returns the latest error, with its outcome set to the outcome of the write as a whole.
   [[nodiscard]] const base::Error& error() const { return error_; }
 
  private:

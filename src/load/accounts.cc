@@ -18,7 +18,7 @@ constexpr std::size_t kTagLength = 4;
 constexpr std::size_t kPasswordLength = 32;
 
 std::string random_text(std::size_t length) {
-  constexpr std::string_view kLetters = "abcdefghijkmnpqrstuvwxyz23456789";  // none that look alike
+  constexpr std::string_view kLetters = "abcdefghijkmnpqrstuvwxyz23456789";  // No look-alike characters.
   std::random_device random;
   std::string text;
   while (text.size() < length) {
@@ -61,6 +61,7 @@ std::optional<base::Error> Accounts::make(std::size_t count, const client::CallO
 }
 
 bool Accounts::remove(Owned& owned, const client::CallOptions& call) {
+  // If the outcome of CreateAccount is unknown, retry it to learn whether the account exists and get a token.
   if (owned.account.token.empty()) {
     v1::CreateAccountRequest request;
     request.set_name(owned.account.name);
@@ -71,7 +72,7 @@ bool Accounts::remove(Owned& owned, const client::CallOptions& call) {
     const auto outcome = client_.create_account(request, again);
     const auto* const done = std::get_if<client::Done<v1::CreateAccountResponse>>(&outcome);
     if (done == nullptr) {
-      return std::holds_alternative<client::Refused>(outcome);  // it was never made, and never will be
+      return std::holds_alternative<client::Refused>(outcome);  // A refusal means that there is no account.
     }
     owned.account.token = done->answer.token();
   }
@@ -85,7 +86,8 @@ bool Accounts::remove(Owned& owned, const client::CallOptions& call) {
 std::vector<AccountLeft> Accounts::remove(client::CallOptions call) {
   const auto deadline = steady_clock::now() + call.timeout.value_or(std::chrono::seconds(10));
   std::vector<AccountLeft> left;
-  // Newest first: in an empty chat the first account became the admin, and the last admin must leave last.
+  // Delete the newest account first. In an empty chat the first account became the admin, and the last admin
+  // can only be deleted after all other accounts.
   for (auto newest = owned_.rbegin(); newest != owned_.rend(); ++newest) {
     Owned& owned = *newest;
     call.timeout = std::max(std::chrono::ceil<std::chrono::milliseconds>(deadline - steady_clock::now()),

@@ -1,5 +1,5 @@
-// Accounts: those that a load makes for itself, with random passwords, and takes away again. Owned by:
-// whoever runs the load; outlived by its client. One thread.
+// TemporaryAccounts creates the accounts that a load test needs, with random passwords, and deletes them
+// afterwards. The client must outlive this object. Not thread-safe.
 #pragma once
 
 #include <cstddef>
@@ -17,7 +17,7 @@ struct Account {
   std::string token;
 };
 
-// One that could not be deleted, and what it takes to do it by hand.
+// An account that could not be deleted, with the password that is needed to delete it by hand.
 struct AccountLeft {
   std::string name;
   std::string password;
@@ -25,29 +25,29 @@ struct AccountLeft {
 
 class Accounts {
  public:
-  // Names are `prefix`-x7k2-1 and so on.
+  // Account names consist of `prefix`, a random tag and a counter, such as "bench-x7k2-1".
   Accounts(client::Client& client, const std::string& prefix);
 
-  // Makes so many, and ends at the first error.
+  // Creates `count` accounts. Stops at the first error and returns it.
   [[nodiscard]] std::optional<base::Error> make(std::size_t count, const client::CallOptions& call);
   [[nodiscard]] std::vector<Account> all() const;
   [[nodiscard]] std::size_t count() const { return owned_.size(); }
 
-  // Deletes all, until `call.timeout` is over for all of them together. Returns those that may be there
-  // still.
+  // Deletes all accounts, and returns those that may still exist. `call.timeout` applies to all deletions
+  // together. Changes the client's token.
   [[nodiscard]] std::vector<AccountLeft> remove(client::CallOptions call);
 
  private:
   struct Owned {
-    Account account;  // without a token: nobody knows whether it was made
+    Account account;  // The token is empty if the outcome of CreateAccount is unknown.
     std::string password;
-    std::string request_id;  // by which that can be asked
+    std::string request_id;  // In that case, the id with which to retry CreateAccount.
   };
-  // False: it may be there still.
+  // Returns false if the account may still exist.
   [[nodiscard]] bool remove(Owned& owned, const client::CallOptions& call);
 
   client::Client& client_;
-  const std::string prefix_;  // with the part that is random
+  const std::string prefix_;  // Includes the random tag.
   std::vector<Owned> owned_;
 };
 

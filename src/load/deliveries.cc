@@ -48,7 +48,8 @@ void Deliveries::forget_if_complete(std::uint64_t position) {
   }
   if (message.streams > 0) {
     from_send_to_last_.add(message.last_seen - message.begun);
-    from_answer_to_last_.add(message.last_seen - message.acknowledged);  // zero: all had it before
+    // The histogram counts this as zero if all streams had the message before it was acknowledged.
+    from_answer_to_last_.add(message.last_seen - message.acknowledged);
   }
   open_.erase(found);
 }

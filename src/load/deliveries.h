@@ -1,9 +1,12 @@
-// Deliveries: whether every watcher was given every message exactly once, and how long that took. A message
-// is known by its position; its sender learns that after the first watchers. What is complete is forgotten,
-// so memory is bounded by what is under way. Knows no clock. Owned by: Watchers, which guard it.
+// DeliveryTracker checks that every watch stream receives each of its messages exactly once, and measures the
+// delivery latency. It identifies a message by its position. Streams may receive a message before its sender
+// learns that position. A message is forgotten once all its streams have received it, so memory use is
+// bounded by the messages in flight.
 //
-// Counts are enough here, since StreamCheck lets through what is new to a stream and meant for it, and no
-// more.
+// Counting the events of each message is enough, because each stream's StreamChecker first filters out
+// duplicates and events that are meant for other accounts.
+//
+// Both classes are passive and not thread-safe. WatcherPool guards its tracker with a mutex.
 #pragma once
 
 #include <chrono>
@@ -18,13 +21,13 @@
 
 namespace parley::load {
 
-// Whether what a stream is given belongs there. Owned by: the stream.
+// Checks that the messages on one stream belong to its account and arrive in order, without duplicates.
 class StreamCheck {
  public:
   enum class Verdict : std::uint8_t {
     good,
-    repeated,  // given before, or behind something newer
-    foreign,   // of two others
+    repeated,  // The position is not greater than that of an earlier message.
+    foreign,   // The account is neither the sender nor the recipient.
   };
 
   explicit StreamCheck(std::string account) : account_(std::move(account)) {}
@@ -40,18 +43,20 @@ class Deliveries {
  public:
   using Time = std::chrono::steady_clock::time_point;
 
-  // This message was acknowledged; so many streams are given it.
+  // Records that the send at `position` was acknowledged, and that `streams` streams should receive it.
   void on_sent(std::uint64_t position, std::size_t streams, Time begun, Time acknowledged);
-  // One of them has.
+  // Records that one stream received the message at `position`.
   void on_event(std::uint64_t position, Time at);
 
   [[nodiscard]] std::uint64_t events() const { return events_; }
-  // Of messages that were acknowledged: what has not come yet.
+  // Returns how many events of acknowledged messages have not arrived yet.
   [[nodiscard]] std::uint64_t missing() const;
-  // What was measured so far counts no longer. What is under way does.
+  // Clears the latency histograms, for example after a warm-up. Messages in flight are still tracked.
   void forget_latencies();
 
-  [[nodiscard]] const Histogram& from_send() const { return from_send_; }  // to each stream
+  // Latencies from the start of a send to its arrival at each stream, from the start of a send to its arrival
+  // at the last stream, and from its acknowledgement to its arrival at the last stream.
+  [[nodiscard]] const Histogram& from_send() const { return from_send_; }
   [[nodiscard]] const Histogram& from_send_to_last() const { return from_send_to_last_; }
   [[nodiscard]] const Histogram& from_answer_to_last() const { return from_answer_to_last_; }
 
@@ -63,7 +68,7 @@ class Deliveries {
     Time acknowledged;
     std::size_t seen = 0;
     Time last_seen;
-    std::vector<Time> early;  // seen before the sender knew its position
+    std::vector<Time> early;  // Arrivals before the send was acknowledged.
   };
   void forget_if_complete(std::uint64_t position);
 

@@ -8,7 +8,7 @@ std::vector<Endpoints> find_endpoints(const std::vector<base::Address>& servers,
                                       std::chrono::milliseconds patience) {
   base::HostFinder hosts;
   for (const base::Address& server : servers) {
-    [[maybe_unused]] const auto begun = hosts.find(server.host);  // all at once
+    [[maybe_unused]] const auto begun = hosts.find(server.host);  // Starts the lookups in parallel.
   }
   const auto deadline = std::chrono::steady_clock::now() + patience;
   std::vector<Endpoints> all;

@@ -1,4 +1,4 @@
-// Where servers are, for what speaks HTTP to them itself. Owned by: nobody. Any thread.
+// Resolves server addresses to TCP endpoints, for code that uses HTTP directly instead of gRPC. Thread-safe.
 #pragma once
 
 #include <boost/asio/ip/tcp.hpp>
@@ -10,7 +10,7 @@
 
 namespace parley::load {
 
-// All addresses of one server, to be tried one after the other. Empty: its name could not be found.
+// All addresses of one server, in the order in which to try them. Empty if its name could not be resolved.
 using Endpoints = std::vector<boost::asio::ip::tcp::endpoint>;
 
 [[nodiscard]] std::vector<Endpoints> find_endpoints(const std::vector<base::Address>& servers,

@@ -1,4 +1,4 @@
-// Figures: what a load has measured. Owned by: whoever runs it, a value. One thread.
+// LoadStats holds the counts and latencies that a LoadGenerator has measured.
 #pragma once
 
 #include <chrono>
@@ -10,11 +10,11 @@
 
 namespace parley::load {
 
-// Of one kind of operation.
+// The statistics of one kind of operation: sends or reads.
 struct Outcomes {
   std::uint64_t acknowledged = 0;
-  std::uint64_t errors = 0;  // refused, or still unknown when its time was over
-  Histogram latencies;       // from when it was due to its end, whatever that was
+  std::uint64_t errors = 0;  // Operations that were refused or ran out of time.
+  Histogram latencies;  // From when an operation was due until it ended. Includes timeouts, but not refusals.
 
   void add(const Outcomes& other) {
     acknowledged += other.acknowledged;
@@ -29,10 +29,10 @@ struct Figures {
 
   Outcomes sends;
   Outcomes reads;
-  std::uint64_t retries = 0;    // attempts that were made again
-  std::uint64_t not_begun = 0;  // due, and all clients were busy until the end
-  std::string last_error;       // of an attempt
-  Gaps gaps;                    // between two acknowledged operations, of any kind
+  std::uint64_t retries = 0;    // Attempts after an operation's first.
+  std::uint64_t not_begun = 0;  // Operations that were due but never started, because all clients were busy.
+  std::string last_error;       // The error of the latest failed attempt.
+  Gaps gaps;                    // Gaps between acknowledged operations of either kind.
 
   [[nodiscard]] Outcomes all() const {
     Outcomes both = sends;

@@ -1,5 +1,5 @@
-// Gaps: how long nothing was acknowledged while something was due or under way. Knows no clock. Owned by:
-// Figures, a value. One thread.
+// GapTracker measures outages as clients see them. A gap is a period in which no operation was acknowledged
+// although one was due or in flight. Passive and not thread-safe.
 #pragma once
 
 #include <algorithm>
@@ -20,11 +20,12 @@ class Gaps {
  public:
   using Time = std::chrono::steady_clock::time_point;
 
-  // `notable`: so long a gap is kept for take_notable().
+  // Gaps that last at least `threshold` are kept for take_long_gaps().
   explicit Gaps(Time began, std::chrono::nanoseconds notable = std::chrono::nanoseconds::max())
       : last_(began), notable_(notable) {}
 
-  // Something is due since then. Where nothing was before, the pause was the load's own, and does not count.
+  // Records that an operation has been due since `since`. If no other operation was pending, the idle time
+  // before `since` does not count as a gap.
   void waits(Time since) {
     if (!std::exchange(is_waiting_, true)) {
       last_ = std::max(last_, since);
@@ -39,12 +40,12 @@ class Gaps {
     last_ = now;
     is_waiting_ = is_more_under_way;
   }
-  // The one that lasts still is among them.
+  // Returns the length of the longest gap, including a gap that is still going on.
   [[nodiscard]] std::chrono::nanoseconds longest(Time now) const {
     return std::max(longest_, open(now).length());
   }
   [[nodiscard]] Gap open(Time now) const { return {.from = is_waiting_ ? last_ : now, .to = now}; }
-  // Those that ended since the last call.
+  // Returns the gaps that ended since the previous call and reached the threshold.
   [[nodiscard]] std::vector<Gap> take_notable() { return std::exchange(found_, {}); }
 
  private:

@@ -11,7 +11,7 @@ namespace {
 constexpr unsigned kBucketBits = 7;
 constexpr std::size_t kBucketsPerDoubling = std::size_t{1} << kBucketBits;
 
-// Below 256 ns a bucket is one nanosecond wide; then its width doubles with the duration.
+// Below 256 ns, each bucket is 1 ns wide. Above that, the width doubles with each power of two.
 std::size_t bucket_of(std::uint64_t duration_ns) {
   const auto bits = static_cast<unsigned>(std::bit_width(duration_ns));
   const unsigned width_bits = bits > kBucketBits + 1 ? bits - kBucketBits - 1 : 0;
@@ -53,7 +53,8 @@ std::chrono::nanoseconds Histogram::quantile(double q) const {
   if (count_ == 0) {
     return {};
   }
-  // The least duration that so many of all do not exceed.
+  // Use the nearest-rank method: find the smallest sample that is at least as large as a fraction `q` of all
+  // samples.
   const double share = std::ceil(q * static_cast<double>(count_));
   const std::uint64_t rank = std::clamp<std::uint64_t>(static_cast<std::uint64_t>(share), 1, count_) - 1;
   if (rank + 1 == count_) {

@@ -23,7 +23,7 @@ std::size_t Homes::choose(std::size_t home, std::optional<std::size_t> avoid, Ti
       return at;
     }
     if (server.try_at <= now) {
-      server.try_at = now + server.pause;  // nobody else until this call has told
+      server.try_at = now + server.pause;  // Keeps other calls away while this call probes the server.
       server.is_tried = true;
       return at;
     }
@@ -41,7 +41,8 @@ void Homes::on_answer(std::size_t server) {
 
 void Homes::on_failure(std::size_t server, Time now) {
   Server& it = servers_[server];
-  // Calls that were under way when it failed tell nothing new.
+  // Back off only for the first failure or a failed probe. Calls that were already in flight when the server
+  // failed add no information.
   if (it.is_well || it.is_tried) {
     it.try_at = now + it.pause;
     it.pause = std::min(it.pause * 2, skip_.most);

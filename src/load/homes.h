@@ -1,6 +1,8 @@
-// Homes: which node a call goes to. Each client belongs to one, as a person's page does, and is elsewhere
-// while that one fails; a single call tries now and then whether it is back. Knows no network and no clock:
-// the caller says what time it is. Owned by: a Load. Its thread.
+// ServerAffinity chooses the server for each call of a load test. Each simulated client has a preferred
+// server, just as a user's web app stays with one node, and uses another only while that server is failing.
+// From time to time, a single call probes whether a failed server is back.
+//
+// Passive. Used only on the LoadGenerator's thread.
 #pragma once
 
 #include <chrono>
@@ -18,7 +20,8 @@ class Homes {
 
   explicit Homes(std::size_t servers, client::SkipTimes skip = {});
 
-  // For a client that belongs to `home`, modulo the servers. `avoid`: where it has just failed.
+  // Returns the server for a client that prefers the server `preferred`, modulo the number of servers.
+  // `avoid` is the server at which this operation has just failed.
   [[nodiscard]] std::size_t choose(std::size_t home, std::optional<std::size_t> avoid, Time now);
   void on_answer(std::size_t server);
   void on_failure(std::size_t server, Time now);
@@ -26,7 +29,7 @@ class Homes {
  private:
   struct Server {
     bool is_well = true;
-    bool is_tried = false;  // by one call, which has not ended yet
+    bool is_tried = false;  // True while a call that probes this server is in flight.
     Time try_at{};
     std::chrono::milliseconds pause{};
   };

@@ -11,7 +11,7 @@ using std::chrono::milliseconds;
 constexpr milliseconds kPause{50};
 constexpr milliseconds kAnswerPatience{300};
 
-// A node that hangs is left soon.
+// Shortens the timeouts, so that the poller quickly moves on from a node that hangs.
 client::ClientOptions impatient(client::ClientOptions options) {
   options.attempt_timeout = kAnswerPatience;
   options.connect_timeout = kAnswerPatience;

@@ -1,5 +1,4 @@
-// Who leads, as the nodes say. LeaderWatch asks again and again on a thread of its own, so that a load can go
-// on meanwhile. Owned by: whoever measures. latest(): any thread.
+// Finds out which node is the leader by requesting a node's status, either once or continuously.
 #pragma once
 
 #include <chrono>
@@ -16,24 +15,25 @@ namespace parley::load {
 
 struct Leadership {
   std::uint64_t term = 0;
-  std::uint32_t node = 0;     // 0: nobody is known to lead
-  std::string address;        // its client port, as the nodes announce it
-  std::uint64_t applied = 0;  // how far the node is that was asked
+  std::uint32_t node = 0;     // The leader's node id. Zero if no leader is known.
+  std::string address;        // The leader's announced client address.
+  std::uint64_t applied = 0;  // The applied position of the node that responded.
   std::chrono::steady_clock::time_point asked;
 };
 
-// Of any node that answers. Nothing: none does.
+// Requests the status of any one node. Returns nullopt if the call fails.
 [[nodiscard]] std::optional<Leadership> ask_who_leads(client::Client& client,
                                                       const client::CallOptions& call = {});
 
+// Polls for the leader on its own thread, so that a load test can run meanwhile. Thread-safe.
 class LeaderWatch {
  public:
-  // `options` with a token.
+  // `options` must include a token.
   explicit LeaderWatch(client::ClientOptions options);
 
-  // The leader of the newest term that had one. Nothing: nobody has told yet.
+  // Returns the leader of the highest term in which a leader was seen, or nullopt if none was seen yet.
   [[nodiscard]] std::optional<Leadership> latest() const;
-  // The same, once that was asked after this moment, or `patience` is over.
+  // Like latest(), but first waits up to `timeout` for a result that was requested at or after `moment`.
   [[nodiscard]] std::optional<Leadership> latest_after(std::chrono::steady_clock::time_point moment,
                                                        std::chrono::milliseconds patience) const;
 
@@ -43,8 +43,8 @@ class LeaderWatch {
   client::Client client_;
   mutable std::mutex mutex_;
   mutable std::condition_variable changed_;
-  std::optional<Leadership> latest_;  // guarded
-  std::jthread thread_;               // last: it uses all of the above
+  std::optional<Leadership> latest_;  // Guarded by mutex_.
+  std::jthread thread_;               // Declared last, because the thread uses all other fields.
 };
 
 }  // namespace parley::load

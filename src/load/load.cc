@@ -26,7 +26,7 @@ namespace {
 
 using Clock = std::chrono::steady_clock;
 
-constexpr std::chrono::milliseconds kFirstAttempt{2'000};  // each further one has twice as long
+constexpr std::chrono::milliseconds kFirstAttempt{2'000};  // Doubles with each retry.
 constexpr std::size_t kConnectionsPerServer = 2;
 constexpr std::int32_t kPageSize = 20;
 
@@ -36,13 +36,13 @@ std::int64_t unix_ms() {
       .count();
 }
 
-// What is known of an operation whose first attempt has failed.
+// The retry state of an operation. It is created only when the first attempt fails.
 struct Trouble {
   client::Attempts attempts;
   client::WriteProgress progress;
 };
 
-// One client, with at most one operation.
+// One simulated client, and its current operation if it has one.
 struct Caller {
   std::size_t number = 0;
   std::size_t home = 0;
@@ -52,10 +52,10 @@ struct Caller {
   bool is_read = false;
   bool is_in_flight = false;
   Clock::time_point begun;
-  Clock::time_point counts_from;
+  Clock::time_point counts_from;  // See RateSchedule::take().
   std::optional<Trouble> trouble;
 
-  // Kept from one operation to the next, with the memory that they hold.
+  // Reused from one operation to the next, to avoid allocations.
   v1::SendMessageRequest send;
   v1::SendMessageResponse sent;
   v1::ListMessagesRequest list;
@@ -90,7 +90,8 @@ class Load::Engine {
   [[nodiscard]] bool draw_read() { return random_() % 100 < options_.reads_percent; }
   [[nodiscard]] std::string new_request_id();
 
-  // Begins what is due, takes one answer or waits until the next thing is due, at most until `until`.
+  // Starts the operations and retries that are due. Then waits for one response and handles it. The wait ends
+  // early at `until`, or when the next operation or retry is due.
   void step(Time until, Figures& figures);
   [[nodiscard]] Time begin_due(Time now, Figures& figures);
   [[nodiscard]] Caller* free_caller();
@@ -101,14 +102,14 @@ class Load::Engine {
   void end(Caller& caller, Time now, Figures& figures);
 
   const LoadOptions options_;
-  std::vector<std::string> authorizations_;  // by account
+  std::vector<std::string> authorizations_;  // The authorization header of each account.
   base::HostFinder hosts_;
   std::vector<std::unique_ptr<client::Connection>> connections_;
   Homes homes_;
   std::optional<Pace> pace_;
   std::mt19937_64 random_{std::random_device{}()};
-  std::int64_t clock_offset_ms_ = 0;  // of the cluster's time, where this machine's is off
-  std::string recipient_;             // of all sends; empty: a random one
+  std::int64_t clock_offset_ms_ = 0;  // The cluster's time minus the local time, if the local clock is wrong.
+  std::string recipient_;             // The recipient of all sends. Empty for random recipients.
   grpc::CompletionQueue queue_;
   std::vector<std::unique_ptr<Caller>> callers_;
   std::vector<Caller*> free_;
@@ -218,7 +219,7 @@ void Load::Engine::step(Time until, Figures& figures) {
   }
 }
 
-// Returns when the next thing is due.
+// Starts the retries and new operations that are due. Returns when the next of them will be due.
 Load::Time Load::Engine::begin_due(Time now, Figures& figures) {
   while (!retries_.empty() && retries_.top().first <= now) {
     Caller* const caller = retries_.top().second;
@@ -229,7 +230,7 @@ Load::Time Load::Engine::begin_due(Time now, Figures& figures) {
   while (may_begin() && (!pace_ || pace_->next() <= now)) {
     Caller* const caller = free_caller();
     if (caller == nullptr) {
-      return next_retry;  // an answer frees one
+      return next_retry;  // All clients are busy until a response arrives.
     }
     begin(*caller, now, pace_ ? pace_->take(now) : now, figures);
   }
@@ -255,7 +256,8 @@ Caller* Load::Engine::free_caller() {
 }
 
 void Load::Engine::begin(Caller& caller, Time now, Time counts_from, Figures& figures) {
-  // At a steady rate the same few clients may do all of it: then the operations spread, not the clients.
+  // At a fixed rate, a few clients may perform all operations. In that mode, choose the server and the
+  // account by the operation's number instead of the client's, so that the load is still spread evenly.
   const std::size_t turn = pace_ ? static_cast<std::size_t>(begun_) : caller.number;
   const std::size_t accounts = options_.accounts.size();
   caller.home = turn % options_.servers.size();
@@ -286,7 +288,7 @@ void Load::Engine::attempt(Caller& caller, Time now) {
   const Time deadline =
       std::min(now + kFirstAttempt * (1 << std::min(made, 5)), caller.begun + options_.timeout);
   caller.context->set_deadline(client::to_grpc_deadline(deadline));
-  // Those who belong to one node share its connections evenly.
+  // Spread the clients of a server evenly over the connections to that server.
   const std::size_t connection = caller.number / options_.servers.size() % kConnectionsPerServer;
   const auto stub = connections_[caller.server * kConnectionsPerServer + connection]->messages();
   if (caller.is_read) {
@@ -329,7 +331,7 @@ void Load::Engine::take_failure(Caller& caller, Time now, Figures& figures) {
   } else {
     homes_.on_failure(caller.server, now);
   }
-  // gRPC's own words for that are a line of addresses.
+  // gRPC's message for a failed connection is a long list of addresses, so replace it.
   const bool has_no_connection =
       failure.reached == client::Reached::maybe && failure.error.code == base::Code::unavailable;
   figures.last_error =
@@ -360,7 +362,8 @@ void Load::Engine::take_failure(Caller& caller, Time now, Figures& figures) {
   }
   Outcomes& outcomes = caller.is_read ? figures.reads : figures.sends;
   ++outcomes.errors;
-  if (is_worth_it) {  // its time is over, and that is how long it took; a refusal is no fast answer
+  // Record the latency of a timeout, but not of a refusal, which would look like a fast response.
+  if (is_worth_it) {
     outcomes.latencies.add(now - caller.counts_from);
   }
   end(caller, now, figures);

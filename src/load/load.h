@@ -1,7 +1,9 @@
-// Load: many clients of a cluster in one thread, each with one unary call under way over one completion
-// queue, which costs this machine little beside the nodes that it measures. An operation that was not
-// acknowledged is tried again at another node, with the same request_id, as clients of Parley do, until its
-// time is over. Owned by: the program. All calls: one thread.
+// LoadGenerator simulates many clients of a cluster, each with at most one unary call in flight. All clients
+// share one thread and one gRPC completion queue, so that they take little CPU time away from nodes on the
+// same machine. Like a real client, the generator retries a failed operation at another node, with the same
+// request id, until the operation times out.
+//
+// Not thread-safe. It makes progress only during calls of its methods.
 #pragma once
 
 #include <chrono>
@@ -20,9 +22,9 @@
 
 namespace parley::load {
 
-// A send that was acknowledged.
+// Describes a send to LoadOptions::on_sent.
 struct Sent {
-  std::size_t sender = 0;  // account
+  std::size_t sender = 0;  // An index into LoadOptions::accounts, as is `recipient`.
   std::size_t recipient = 0;
   std::uint64_t position = 0;
   std::chrono::steady_clock::time_point begun;
@@ -30,19 +32,19 @@ struct Sent {
 };
 
 struct LoadOptions {
-  std::vector<base::Address> servers;  // at least one; clients spread over them
+  std::vector<base::Address> servers;  // Must not be empty. The clients are spread over the servers.
   std::optional<tls::Trust> tls;
-  std::vector<Account> accounts;  // at least one; clients share them
+  std::vector<Account> accounts;  // Must not be empty. The clients share the accounts.
   std::size_t clients = 64;
-  // Operations begin at this rate, as long as a client is free for them. Empty: each client begins one when
-  // its last has ended.
+  // If set, operations start at this rate, as long as a client is free (an open loop). Otherwise each client
+  // starts an operation as soon as its previous one has ended (a closed loop).
   std::optional<double> rate_per_s;
   std::optional<std::uint64_t> most_operations;
   std::size_t body_size_bytes = 200;
   unsigned reads_percent = 0;
   bool stale_reads = false;
-  std::chrono::milliseconds timeout{10'000};  // of an operation, all attempts together
-  std::function<void(const Sent&)> on_sent;   // may be empty
+  std::chrono::milliseconds timeout{10'000};  // For one operation, including all retries.
+  std::function<void(const Sent&)> on_sent;   // Optional.
 };
 
 class Load {
@@ -50,22 +52,24 @@ class Load {
   using Time = std::chrono::steady_clock::time_point;
 
   explicit Load(LoadOptions options);
-  ~Load();  // cancels what is under way
+  ~Load();  // Cancels the calls in flight.
   Load(const Load&) = delete;
   Load& operator=(const Load&) = delete;
 
-  // Until then, or until most_operations have ended. What is under way then stays so for the next call.
+  // Generates load until `until`, or until `max_operations` operations have ended. Operations that are in
+  // flight then stay in flight for the next call.
   void run_until(Time until, Figures& figures);
-  // Begins nothing, and lets what is under way end. What was due and not begun counts with the time that it
-  // has waited.
-  // False: something is under way still.
+  // Starts no new operations, and waits until those in flight have ended. Returns false if some are still in
+  // flight at `until`. Operations that were due but never started are recorded with the time that they
+  // waited.
   bool drain_until(Time until, Figures& figures);
-  // Ends what is under way still: errors, with the time that they have waited.
+  // Cancels the remaining operations, and records each as an error with the time that it has taken so far.
   void give_up(Figures& figures);
-  // All of most_operations have ended.
+  // Returns true once `max_operations` operations have ended.
   [[nodiscard]] bool is_over() const;
 
-  // From the next send on: all to this account, or, empty, to a random other one of the clients'.
+  // Addresses all further sends to the account `name`. An empty name restores the default, in which each send
+  // goes to a random other account of LoadOptions::accounts.
   void send_all_to(std::string name);
 
  private:

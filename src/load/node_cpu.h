@@ -1,5 +1,4 @@
-// What the nodes cost: the processor time that they tell at /metrics, which their client ports serve too.
-// Owned by: nobody. Any thread, which it blocks.
+// Reads how much CPU time the nodes have used from /metrics, which their client ports serve too. Thread-safe.
 #pragma once
 
 #include <chrono>
@@ -10,12 +9,13 @@
 
 namespace parley::load {
 
-using CpuTimes = std::vector<std::chrono::microseconds>;  // by node, since each was started
+using CpuTimes = std::vector<std::chrono::microseconds>;  // Each node's CPU time since its process started.
 
-// Nothing: one of them has not told.
+// Blocks until all nodes have responded. Returns nullopt if any node does not report within `timeout`.
 [[nodiscard]] std::optional<CpuTimes> read_cpu_times(const std::vector<base::Address>& nodes,
                                                      std::chrono::milliseconds patience);
-// Of all nodes together. Nothing: one has not told, or has begun anew in between, and what it took is lost.
+// Returns the total CPU time that the nodes used between two readings. Returns nullopt if a reading is
+// missing, or if a node's counter went back because the node restarted.
 [[nodiscard]] std::optional<std::chrono::microseconds> cpu_time_between(const std::optional<CpuTimes>& before,
                                                                         const std::optional<CpuTimes>& after);
 

@@ -3,7 +3,7 @@
 namespace parley::load {
 namespace {
 
-// gRPC wakes whoever waits at whole milliseconds.
+// gRPC's timers fire only at whole milliseconds, so a delay up to this long is not the server's fault.
 constexpr std::chrono::milliseconds kTimerSlack{2};
 
 }  // namespace

@@ -1,8 +1,10 @@
-// Pace: when operations are due that begin at a steady rate, whatever the answers take. Knows no clock: the
-// caller says what time it is. Owned by: a Load. Its thread.
+// RateSchedule says when operations are due if they start at a fixed rate, regardless of how long responses
+// take.
 //
-// An operation that begins late because others are still under way has waited since it was due, and that
-// counts: left out, a server that hangs would look better than one that is slow (coordinated omission).
+// If an operation starts late because all clients were busy, its latency includes the time since it was due.
+// Otherwise a server that hangs would look better than one that is merely slow ("coordinated omission").
+//
+// Passive. Used only on the LoadGenerator's thread.
 #pragma once
 
 #include <chrono>
@@ -16,10 +18,10 @@ class Pace {
 
   Pace(Time first, double rate_per_s) : first_(first), rate_per_s_(rate_per_s) {}
 
-  // When the next one is due.
+  // Returns when the next operation is due.
   [[nodiscard]] Time next() const;
-  // It begins now. Returns from when its duration counts: since it was due, or, where only this program's
-  // timer was late, from now on.
+  // Records that the next operation starts at `now`, and returns the time from which to measure its latency.
+  // That is the time at which it was due, or `now` if the delay is small enough to be timer inaccuracy.
   [[nodiscard]] Time take(Time now);
 
  private:

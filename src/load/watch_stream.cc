@@ -17,8 +17,9 @@ using std::chrono::steady_clock;
 
 constexpr std::size_t kEnvelopeHead_bytes = 5;
 constexpr std::uint8_t kEndOfStream = 0x02;
-constexpr milliseconds kMostPause{300};  // before another node is asked: not all at once
+constexpr milliseconds kMostPause{300};  // A random pause keeps streams from all reconnecting at once.
 
+// Wraps a message in a Connect envelope: one byte of flags, the length in four big-endian bytes, the message.
 std::string envelope(const std::string& message) {
   std::string bytes(1, '\0');
   for (int shift = 24; shift >= 0; shift -= 8) {
@@ -149,7 +150,7 @@ void WatchStream::write() {
 void WatchStream::limit_silence() {
   timer_.expires_after(target_.most_silence);
   timer_.async_wait([this, life = life_](const boost::system::error_code& error) {
-    // It may have been set anew when this was on its way already.
+    // Check the expiry, because the timer may have been restarted after this handler was already queued.
     if (!error && life == life_ && timer_.expiry() <= steady_clock::now()) {
       lose(fmt::format("silent for {:.1f} s", std::chrono::duration<double>(target_.most_silence).count()));
     }

@@ -1,5 +1,6 @@
-// WatchStream: one account's Watch over Connect streaming (HTTP/1.1, protobuf), carried on from node to node
-// by after_position. Owned by: Watchers. Its loop's thread.
+// WatchStream is a lightweight watch of one account, for load tests. It uses Connect streaming over HTTP/1.1
+// with protobuf. When a connection fails, it resumes at another node from its last position. Used only on the
+// thread that runs its io_context.
 #pragma once
 
 #include <boost/asio/ip/tcp.hpp>
@@ -23,17 +24,18 @@
 
 namespace parley::load {
 
-// Told by its streams. The loop's thread.
+// Receives the notifications of WatchStream objects, on the thread that runs their io_context.
 class StreamOwner {
  public:
   virtual ~StreamOwner() = default;
-  // A node serves it. `since_lost`: since another one was lost; nothing: it is the first.
+  // Called for the first response on each connection. `since_lost` is the time since the previous node was
+  // lost, or nullopt if no node has served this stream before.
   virtual void on_served(std::optional<std::chrono::nanoseconds> since_lost) = 0;
-  // A message, the first time that this stream has it.
+  // Called when the stream receives a message for the first time.
   virtual void on_event(std::uint64_t position) = 0;
-  // One that should not have come.
+  // Called when the stream receives a duplicate, or a message that is meant for other accounts.
   virtual void on_wrong(StreamCheck::Verdict verdict) = 0;
-  // The node is gone, or (`was_served` is false) could not be had.
+  // Called when a connection fails. `was_served` is false if the node had sent no response on it yet.
   virtual void on_lost(bool was_served, const std::string& why) = 0;
   virtual void on_resync() = 0;
 };
@@ -43,15 +45,16 @@ struct StreamTarget {
   std::string account;
   std::string token;
   std::chrono::milliseconds most_silence{0};
-  std::optional<tls::Context> tls;   // none: in clear
-  std::vector<base::Address> names;  // that the servers prove then
+  std::optional<tls::Context> tls;   // If unset, connections are not encrypted.
+  std::vector<base::Address> names;  // With TLS, the name that each server's certificate must match.
 };
 
 class WatchStream {
  public:
   WatchStream(boost::asio::io_context& loop, StreamOwner& owner, StreamTarget target, std::uint32_t seed);
 
-  // Asks this node; when that fails or ends, one of the others, a random moment later.
+  // Connects to `server`. Whenever a connection fails or ends, the stream tries a random other server after a
+  // random pause.
   void start(std::size_t server);
   void stop();
 
@@ -60,16 +63,16 @@ class WatchStream {
 
   [[nodiscard]] std::string request() const;
   void ask();
-  // A node that says nothing for so long from now on, not even a heartbeat, is lost.
+  // Drops the connection if nothing arrives within `silence_limit` from now, not even a heartbeat.
   void limit_silence();
-  // The step, when the socket is ready so.
+  // Calls `step` once the socket is ready for reading or writing, as `ready` specifies.
   void when(boost::asio::socket_base::wait_type ready, void (WatchStream::*step)());
   void shake_hands();
   void write();
   void read();
   void read_now();
   void take(std::size_t size_bytes);
-  // False: the stream has ended.
+  // Handles all complete envelopes that have arrived. Returns false if the stream has ended.
   [[nodiscard]] bool take_envelopes();
   void take_response(const v1::WatchResponse& response);
   void lose(const std::string& why);
@@ -78,13 +81,13 @@ class WatchStream {
   const StreamTarget target_;
   boost::asio::ip::tcp::socket socket_;
   std::unique_ptr<tls::Stream> tls_;
-  boost::asio::steady_timer timer_;  // silence, or the pause before another node is asked
+  boost::asio::steady_timer timer_;  // Times either the silence limit or the pause before reconnecting.
   std::minstd_rand random_;
   std::size_t server_ = 0;
-  std::uint64_t life_ = 0;  // of the present connection: what an older one still calls back is dropped
+  std::uint64_t life_ = 0;  // Changes with each connection, so that stale callbacks can be ignored.
   bool stopped_ = false;
   bool served_ = false;
-  std::optional<std::chrono::steady_clock::time_point> lost_at_;  // a node that had served it
+  std::optional<std::chrono::steady_clock::time_point> lost_at_;  // When a serving node was last lost.
   std::string out_;
   std::array<char, 4096> in_{};
   std::string unparsed_;

@@ -16,6 +16,7 @@
 namespace parley::load {
 namespace {
 
+// This many streams start together. After that, each stream that opens starts one more.
 constexpr std::size_t kBegunAtOnce = 200;
 constexpr std::chrono::seconds kNamePatience{2};
 
@@ -25,13 +26,13 @@ struct Watchers::State final : StreamOwner {
   boost::asio::io_context loop;
   boost::asio::executor_work_guard<boost::asio::io_context::executor_type> work{loop.get_executor()};
   std::vector<std::unique_ptr<WatchStream>> streams;
-  std::size_t begun = 0;  // the loop's thread alone
+  std::size_t begun = 0;  // Used only on the loop's thread.
   std::size_t accounts = 0;
   std::optional<std::size_t> server;
   std::size_t servers = 0;
   mutable std::mutex mutex;
   mutable std::condition_variable changed;
-  WatchersSeen seen;  // guarded, like what follows
+  WatchersSeen seen;  // `mutex` guards this field and `deliveries`.
   Deliveries deliveries;
   std::jthread thread;
 

@@ -1,5 +1,5 @@
-// Watchers: many watch streams on one thread, whether they are given what was sent, and how long that takes.
-// Owned by: the program. Its methods: any thread.
+// WatcherPool runs many watch streams on one background thread. It checks that they receive every message
+// that was sent, and measures the delivery latency. Thread-safe.
 #pragma once
 
 #include <chrono>
@@ -18,33 +18,34 @@
 
 namespace parley::load {
 
-// Nodes send a heartbeat every 2 s: one that is silent for so long is frozen, or out of reach.
+// Nodes send a heartbeat every 2 s, so a node that is silent for this long is frozen or unreachable.
 inline constexpr std::chrono::milliseconds kMostSilence{6'000};
 
 struct WatchersOptions {
-  std::vector<base::Address> servers;  // at any port that speaks HTTP
+  std::vector<base::Address> servers;  // Any port that serves HTTP will do.
   std::optional<tls::Trust> tls;
   std::vector<Account> accounts;
-  std::size_t streams = 0;  // stream i is of account i modulo their number
-  // All begin there, and are elsewhere only when it fails. Empty: they spread.
+  std::size_t streams = 0;  // Stream i watches accounts[i % accounts.size()].
+  // If set, all streams start at this server, and move only if it fails. Otherwise they are spread evenly.
   std::optional<std::size_t> server;
   std::chrono::milliseconds most_silence = kMostSilence;
 };
 
 struct WatchersSeen {
-  std::size_t served = 0;  // streams that are being served now
-  std::size_t lost = 0;    // how often a stream lost its node, or did not get one
+  std::size_t served = 0;  // The number of streams that a node is serving now.
+  std::size_t lost = 0;    // How often a stream lost its connection or failed to connect.
   std::string last_loss;
   std::uint64_t repeated = 0;
   std::uint64_t foreign = 0;
-  std::uint64_t resyncs = 0;  // a stream was told that it has missed something
-  Histogram resume_times;     // from the loss of a node to the first word of the next one
+  std::uint64_t resyncs = 0;  // How often a node reported that a stream had missed events.
+  Histogram resume_times;     // From the loss of a node to the first response of the next node.
 };
 
 class Watchers {
  public:
-  // As many files may be open as this program is allowed at all: each stream is one.
+  // The file descriptors to reserve in addition to one for each stream.
   static constexpr std::size_t kOtherFiles = 500;
+  // Raises the process's limit on open files to its hard limit. Returns true if that is enough for `streams`.
   [[nodiscard]] static bool may_open(std::size_t streams);
 
   explicit Watchers(const WatchersOptions& options);
@@ -52,15 +53,16 @@ class Watchers {
   Watchers(const Watchers&) = delete;
   Watchers& operator=(const Watchers&) = delete;
 
-  // Of the accounts that they watch.
+  // Registers a send between the watched accounts, whose streams should then receive the message.
   void on_sent(const Sent& sent);
 
   [[nodiscard]] WatchersSeen seen() const;
   [[nodiscard]] Deliveries deliveries() const;
   void forget_latencies();
-  // False: not within the time.
+  // These wait until all streams are being served, or until no event is missing. They return false on
+  // timeout.
   [[nodiscard]] bool wait_served(std::chrono::milliseconds limit) const;
-  [[nodiscard]] bool wait_delivered(std::chrono::milliseconds limit) const;  // nothing is missing
+  [[nodiscard]] bool wait_delivered(std::chrono::milliseconds limit) const;
 
  private:
   struct State;
