@@ -1,13 +1,13 @@
-# Figures, not tests: each program prints what it measured. docs/performance.md has the commands.
+# Benchmarks. Each program prints its measurements. docs/performance.md lists the commands to run them.
 parley_program(parley_load
   SOURCES load/main.cc load/local_cluster.cc load/deletion.cc
   DEPENDS parley_load_engine parley_cli CLI11::CLI11 fmt::fmt)
 parley_program(watch_load
   SOURCES watch_load/main.cc load/local_cluster.cc
   DEPENDS parley_load_engine parley_cli CLI11::CLI11 fmt::fmt)
-target_include_directories(parley_load PRIVATE ${PROJECT_SOURCE_DIR})  # "bench/load/…", beside src/load
+target_include_directories(parley_load PRIVATE ${PROJECT_SOURCE_DIR})  # For "bench/load/…"; "load/…" is src/load.
 target_include_directories(watch_load PRIVATE ${PROJECT_SOURCE_DIR})
-# Smaller than `./dev soak watchers`: it fails where a stream was not given exactly what it should have been.
+# Smaller versions of `./dev soak watchers`. They fail if any stream misses an event or receives a wrong one.
 parley_register_test(watchers_resume_elsewhere LABELS process TIMEOUT 200
   COMMAND watch_load --streams 1000 --messages 200 --kill)
 parley_register_test(watchers_of_the_leader_resume_elsewhere LABELS long TIMEOUT 200

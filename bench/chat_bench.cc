@@ -1,5 +1,6 @@
-// CPU per command of the chat state machine: sends between random accounts in lazy transactions, and the
-// queries of one account. Run: build/release/chat_bench
+// Microbenchmarks of the chat state machine: the CPU time of sends between random accounts at various
+// transaction sizes, the cost of copying the state, and the queries of one account. Run
+// build/release/chat_bench.
 #include <benchmark/benchmark.h>
 
 #include <cstdint>
@@ -23,6 +24,7 @@ namespace {
 
 constexpr std::int64_t kWallUnixMs = 1'800'000'000'000;
 
+// A bootstrapped state machine in a temporary folder, with the given number of accounts.
 class Bench {
  public:
   explicit Bench(std::size_t accounts) {
@@ -30,7 +32,7 @@ class Bench {
     base::ensure(mkdtemp(folder.data()) != nullptr, "a temporary folder can be made");
     folder_ = folder;
     options_.path = folder_ + "/state.db";
-    options_.disk = std::make_shared<CheckedDisk>(options_.vfs);  // as a node has it
+    options_.disk = std::make_shared<CheckedDisk>(options_.vfs);  // A real node uses this too.
     auto opened = StateMachine::open(options_);
     base::ensure(opened.has_value(), "the state opens");
     machine_ = *std::move(opened);
@@ -61,7 +63,8 @@ class Bench {
   }
 
   static std::string name_of(std::size_t user) { return "user" + std::to_string(user); }
-  // Everybody talks to the next two accounts, and has done so before.
+  // Returns an encoded send from a random account to one of the next two accounts. make_conversations()
+  // creates these conversations in advance.
   std::string random_send() {
     const std::size_t from = random_() % users_.size();
     return encoded_send(from, (from + 1 + random_() % 2) % users_.size(), 200);
@@ -125,7 +128,7 @@ class Bench {
   std::uint64_t keys_ = 0;
 };
 
-// Arguments: accounts, entries in a transaction.
+// The arguments are the number of accounts and the number of entries per transaction.
 void BM_Send(benchmark::State& state) {
   Bench bench(static_cast<std::size_t>(state.range(0)));
   bench.make_conversations();
@@ -160,7 +163,8 @@ BENCHMARK(BM_Send)
     ->Args({100'000, 10'000})
     ->Iterations(200'000);
 
-// A step of a copy of the state, sends in between (1) or none (0); and how much a second it copies.
+// Measures the time and throughput of one step of copying the state. The argument is 1 to apply sends between
+// the steps, or 0 not to.
 void BM_CopyStep(benchmark::State& state) {
   Bench bench(100'000);
   bench.make_conversations();
@@ -183,7 +187,8 @@ void BM_CopyStep(benchmark::State& state) {
 }
 BENCHMARK(BM_CopyStep)->ArgName("sends")->Arg(0)->Arg(1)->Iterations(300)->Unit(benchmark::kMicrosecond);
 
-// Sends while a copy is under way, and never done: what its carrying over costs. 0: no copy.
+// Measures how much an unfinished copy of the state slows sends down, given that their changes must also be
+// carried over to the copy. The argument is 1 with a copy, or 0 for the baseline.
 void BM_SendWhileCopying(benchmark::State& state) {
   Bench bench(100'000);
   bench.make_conversations();
@@ -201,7 +206,7 @@ void BM_SendWhileCopying(benchmark::State& state) {
 }
 BENCHMARK(BM_SendWhileCopying)->ArgName("copying")->Arg(0)->Arg(1)->Iterations(100'000);
 
-// One account with conversations of ten messages each way.
+// A state in which account 0 has the given number of conversations, each with ten messages in each direction.
 class Mailbox {
  public:
   explicit Mailbox(std::size_t conversations) : bench_(conversations + 1) {

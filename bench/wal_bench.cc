@@ -1,5 +1,6 @@
-// What the log costs: appends by batch size, beside the same bytes written raw to a preallocated file; start;
-// reads. The folder is $PARLEY_BENCH_DIR, or the current one: it must be on a real disk, not on tmpfs.
+// Microbenchmarks of the WAL: appending batches of various sizes (with raw writes to a preallocated file as a
+// baseline), opening a log, and reading entries. The files go into $PARLEY_BENCH_DIR, or else the current
+// folder. That folder must be on a real disk, not on tmpfs.
 #include <benchmark/benchmark.h>
 #include <unistd.h>
 
@@ -59,7 +60,8 @@ void count_entries(benchmark::State& state, std::uint64_t entries) {
                                                    benchmark::Counter::kIsRate | benchmark::Counter::kInvert);
 }
 
-// As many segments as a node keeps: what is far behind is compacted away, as it would be.
+// Appends batches of the given size. Old entries are compacted outside the timing, so that the log has about
+// as many segments as a real node's.
 void BM_append(benchmark::State& state) {
   const Folder folder;
   const auto files = parley::wal::make_posix_file_system();
@@ -85,7 +87,8 @@ void BM_append(benchmark::State& state) {
 }
 BENCHMARK(BM_append)->Arg(1)->Arg(10)->Arg(100)->Arg(1000)->UseRealTime()->MinTime(2);
 
-// The floor: the same number of bytes, one write and one fdatasync, into zeros that are on the disk already.
+// The baseline for BM_append: the same number of bytes, with one write and one fdatasync, into a file that
+// was filled with zeros beforehand.
 void BM_raw_file(benchmark::State& state) {
   const Folder folder;
   const auto files = parley::wal::make_posix_file_system();
@@ -107,7 +110,7 @@ void BM_raw_file(benchmark::State& state) {
 }
 BENCHMARK(BM_raw_file)->Arg(1)->Arg(10)->Arg(100)->Arg(1000)->UseRealTime()->MinTime(2);
 
-// Start with a log of so many entries.
+// Opens a log that holds the given number of entries.
 void BM_open(benchmark::State& state) {
   const Folder folder;
   const auto files = parley::wal::make_posix_file_system();
@@ -125,7 +128,7 @@ void BM_open(benchmark::State& state) {
 }
 BENCHMARK(BM_open)->Arg(1000)->Arg(100'000)->Arg(500'000)->UseRealTime()->Unit(benchmark::kMillisecond);
 
-// What a lagging peer asks for: half a MiB from anywhere.
+// Reads 512 KiB from a random index, as a leader does for a lagging follower.
 void BM_read(benchmark::State& state) {
   const Folder folder;
   const auto files = parley::wal::make_posix_file_system();

@@ -16,7 +16,8 @@ namespace {
 
 using Clock = std::chrono::steady_clock;
 
-// Sweeps follow each other at once where nobody writes: so long without one, and nothing is left to sweep.
+// Without other writes, Sweep commands follow each other immediately. So if no entry is applied for this
+// long, the deletion is complete.
 constexpr std::chrono::seconds kQuiet{3};
 constexpr std::chrono::seconds kDrain{20};
 
@@ -31,7 +32,7 @@ void print_stretch(const char* what, load::Load& load, std::chrono::seconds leng
   std::fflush(stdout);
 }
 
-// Until `messages` were sent to the account.
+// Sends at least `messages` messages to the account `name`.
 void fill(load::Load& load, const std::string& name, std::size_t messages) {
   const Clock::time_point began = Clock::now();
   load::Figures figures(began);
@@ -45,8 +46,8 @@ void fill(load::Load& load, const std::string& name, std::size_t messages) {
   std::fflush(stdout);
 }
 
-// How long the state machine still had to sweep with nobody writing, and in how many commands (the sends that
-// were under way are among them).
+// Stops the load, and prints how long the rest of the deletion takes and how many commands it needs. The
+// count includes the sends that were still in flight.
 void print_rest(client::Client& client, load::Load& load) {
   const auto applied = [&client] { return load::ask_who_leads(client).value_or(load::Leadership()).applied; };
   const Clock::time_point began = Clock::now();
@@ -57,7 +58,7 @@ void print_rest(client::Client& client, load::Load& load) {
   Clock::time_point moved = began;
   while (Clock::now() - moved < kQuiet) {
     std::this_thread::sleep_for(std::chrono::milliseconds(100));
-    // Nodes are asked in turn, and one may be behind another.
+    // Each request goes to the next node, and nodes may lag behind each other, so keep the maximum.
     if (const std::uint64_t now = applied(); now > last) {
       last = now;
       moved = Clock::now();

@@ -1,5 +1,5 @@
-// What others' sends take while an account that received very many messages is deleted, which the nodes do in
-// steps (rule 9). Owned by: main, its thread alone.
+// Measures how the deletion of an account with very many messages affects other accounts' sends. The nodes
+// delete such an account in bounded steps (rule 9).
 #pragma once
 
 #include <chrono>
@@ -11,11 +11,12 @@
 namespace parley::bench {
 
 struct DeletionFlags {
-  std::size_t messages = 0;         // that the account receives first
-  std::chrono::seconds stretch{0};  // measured before the deletion, and again after it began
+  std::size_t messages = 0;         // How many messages the account receives first.
+  std::chrono::seconds stretch{0};  // How long to measure before, and again during, the deletion.
 };
 
-// Prints the figures. `client` has a session. False: something went wrong, and was said on stderr.
+// Runs the measurement and prints the results. `client` must be logged in. On failure, prints an error to
+// stderr and returns false.
 [[nodiscard]] bool print_deletion(const DeletionFlags& flags, client::Client& client, load::Load& load);
 
 }  // namespace parley::bench

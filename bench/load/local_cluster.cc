@@ -21,20 +21,20 @@
 namespace parley::bench {
 namespace {
 
-// Ports below the range of outgoing connections, which also the ports that others ask the kernel for come
-// from, and above those of the tests: a node that was killed finds its own free when it is started again.
+// These ports lie above those that the tests use, and below the kernel's ephemeral range, which serves
+// outgoing connections and binds to port 0. So a killed node's ports are still free when it restarts.
 constexpr unsigned kFirstPort = 30'000;
 constexpr unsigned kPortsPerBlock = 100;
 constexpr unsigned kBlocks = 27;
 
-// The first port of a block that is this process's own until it ends.
+// Reserves a block of ports until this process exits, using a lock file. Returns the block's first port.
 std::optional<unsigned> take_block() {
   for (unsigned attempt = 0; attempt < kBlocks; ++attempt) {
     const unsigned block = (static_cast<unsigned>(::getpid()) + attempt) % kBlocks;
     const std::string path = fmt::format("/tmp/parley-bench-ports-{}.lock", block);
     const int file = ::open(path.c_str(), O_CREAT | O_RDWR | O_CLOEXEC, 0600);
     if (file >= 0 && ::flock(file, LOCK_EX | LOCK_NB) == 0) {
-      return kFirstPort + block * kPortsPerBlock;  // the file stays open, and the lock held with it
+      return kFirstPort + block * kPortsPerBlock;  // Leave the file open to keep the lock.
     }
     ::close(file);
   }
@@ -52,7 +52,7 @@ bool is_free(std::uint16_t port) {
   return bound;
 }
 
-// Fewer than `count`: there are no more.
+// Returns `count` free ports, or fewer if there are not enough.
 std::vector<std::uint16_t> free_ports(std::size_t count) {
   std::vector<std::uint16_t> ports;
   const auto first = take_block();
@@ -150,7 +150,7 @@ std::optional<std::size_t> LocalCluster::find(const std::string& client_address)
 std::size_t LocalCluster::resident_size_bytes(std::size_t index) const {
   std::ifstream file(fmt::format("/proc/{}/statm", nodes_.at(index).pid));
   std::size_t pages = 0;
-  file >> pages >> pages;  // the second word: resident
+  file >> pages >> pages;  // The second field is the resident size.
   return file ? pages * static_cast<std::size_t>(::sysconf(_SC_PAGESIZE)) : 0;
 }
 
@@ -187,7 +187,7 @@ std::chrono::milliseconds LocalCluster::cpu_time() const {
     std::ifstream file(fmt::format("/proc/{}/stat", node.pid));
     std::stringstream text;
     text << file.rdbuf();
-    // utime and stime are the 12th and 13th words behind the name, which ends with the last ')'.
+    // utime and stime are the 12th and 13th fields after the process name, which ends at the last ')'.
     const std::string all = text.str();
     std::istringstream words(all.substr(all.rfind(')') + 1));
     std::string word;

@@ -1,5 +1,5 @@
-// LocalCluster: real parleyd processes on this machine, for measuring: started, killed and started again by
-// id, ended with this object. Owned by: main, its thread alone.
+// LocalCluster runs real parleyd processes on this machine for a benchmark. Nodes are identified by their
+// index, which is the node id minus one. The destructor kills all nodes. Not thread-safe.
 #pragma once
 
 #include <sys/types.h>
@@ -18,7 +18,7 @@ namespace parley::bench {
 
 class LocalCluster {
  public:
-  // Makes a folder for each node under `folder` and starts them all on free ports of the loopback.
+  // Starts the nodes on free loopback ports, each with its own data folder under `folder`.
   [[nodiscard]] static std::expected<LocalCluster, std::string> start(const std::string& program,
                                                                       const std::string& folder,
                                                                       std::size_t nodes);
@@ -29,16 +29,16 @@ class LocalCluster {
   ~LocalCluster();
 
   [[nodiscard]] std::vector<base::Address> client_addresses() const;
-  // The node whose client port this is, as nodes announce it.
+  // Returns the index of the node that announces this client address.
   [[nodiscard]] std::optional<std::size_t> find(const std::string& client_address) const;
-  // Memory that is resident now. 0: it does not run.
+  // Returns the node's resident memory, or zero if the node is not running.
   [[nodiscard]] std::size_t resident_size_bytes(std::size_t index) const;
-  void send_kill(
-      std::size_t index);  // SIGKILL, and does not wait: its end may take long where memory is large
-  void kill_hard(std::size_t index);  // the same, and waits for its end
-  void freeze(std::size_t index);     // SIGSTOP
+  // Sends SIGKILL without waiting. A process with much memory can take a long time to exit.
+  void send_kill(std::size_t index);
+  void kill_hard(std::size_t index);  // Sends SIGKILL and waits until the process has exited.
+  void freeze(std::size_t index);     // Sends SIGSTOP.
   void start_again(std::size_t index);
-  // User and system time of all nodes that run now.
+  // Returns the total user and system time of the nodes that are running now.
   [[nodiscard]] std::chrono::milliseconds cpu_time() const;
 
  private:

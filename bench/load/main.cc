@@ -1,6 +1,6 @@
-// parley_load: how many sends a cluster acknowledges, how long they take, what they cost, and how long it is
-// silent when its leader is killed, and what the deletion of a large account does to others' sends. Starts
-// its own local cluster unless --servers names one.
+// parley_load measures the throughput, latency and CPU cost of sends to a cluster. With --kills, it measures
+// the outage after the leader is killed. With --delete, it measures how deleting a large account affects
+// other sends. It starts its own local cluster unless --servers names a running one.
 #include <fmt/format.h>
 #include <sys/resource.h>
 
@@ -37,7 +37,7 @@ struct Flags {
   int repeats = 1;
   std::size_t body_size_bytes = 200;
   int kills = 0;
-  bool freezes = false;  // before it is killed
+  bool freezes = false;  // Freeze the leader, and kill it only after the measurement.
   std::size_t deleted_messages = 0;
 };
 
@@ -52,12 +52,12 @@ double ms(std::chrono::nanoseconds duration) {
   return std::chrono::duration<double, std::milli>(duration).count();
 }
 
-// What is measured: a cluster, and the clients that load it.
+// The cluster under test, and the clients that load it.
 struct Measured {
   client::Client& client;
-  std::string token;  // the client's
+  std::string token;  // The token of `client`.
   load::Load& load;
-  LocalCluster* cluster = nullptr;  // nothing: it runs elsewhere
+  LocalCluster* cluster = nullptr;  // Null for a cluster given by --servers.
 };
 
 load::Figures run_for(load::Load& load, std::chrono::milliseconds length) {
@@ -95,7 +95,8 @@ void print_load(const Flags& flags, std::size_t clients, const Measured& measure
   std::fflush(stdout);
 }
 
-// Until sends go on again: what was on its way is fewer than a thousand.
+// Runs the load until it has recovered from a failure, and returns the longest gap. 1,000 acknowledgements
+// prove the recovery, because fewer than that were in flight at the failure.
 std::chrono::nanoseconds gap_from_now(load::Load& load) {
   const Clock::time_point began = Clock::now();
   load::Figures figures(began);
@@ -105,7 +106,8 @@ std::chrono::nanoseconds gap_from_now(load::Load& load) {
   return figures.gaps.longest(Clock::now());
 }
 
-// It has applied what the others had a tenth of a second before.
+// Runs the load until `node` has applied the position that the cluster had reached 100 ms earlier. Returns
+// false on timeout.
 bool load_until_caught_up(const Measured& measured, std::size_t node) {
   const Clock::time_point deadline = Clock::now() + kPatience;
   while (Clock::now() < deadline) {
@@ -122,8 +124,7 @@ bool load_until_caught_up(const Measured& measured, std::size_t node) {
   return false;
 }
 
-// Kills the leader under load again and again; the gap is the longest time without an acknowledgement around
-// the kill.
+// Repeatedly kills the leader under load. For each kill, prints the longest time without an acknowledgement.
 int print_gaps(const Flags& flags, const Measured& measured) {
   LocalCluster& cluster = *measured.cluster;
   std::vector<double> gaps_ms;
@@ -140,7 +141,7 @@ int print_gaps(const Flags& flags, const Measured& measured) {
       fmt::print(stderr, "no leader is known after 10 s\n");
       return EXIT_FAILURE;
     }
-    // The kill lies inside the measured stretch: sends are in flight when it comes.
+    // Run the load up to the moment of the kill, so that sends are in flight when the leader dies.
     (void)run_for(measured.load, std::chrono::milliseconds(500));
     flags.freezes ? cluster.freeze(*leader) : cluster.send_kill(*leader);
     gaps_ms.push_back(ms(gap_from_now(measured.load)));
@@ -196,7 +197,7 @@ int measure(const Flags& flags, std::size_t clients, const std::vector<base::Add
   } else {
     code = measure_with(accounts.all(), flags, servers, client, cluster);
   }
-  if (cluster == nullptr) {  // else they go with it
+  if (cluster == nullptr) {  // A local cluster is deleted together with its accounts.
     for (const load::AccountLeft& left : accounts.remove({.timeout = kPatience})) {
       fmt::print(stderr, "the account {} (password {}) may be left\n", left.name, left.password);
     }

@@ -1,4 +1,4 @@
-# peer_load: one load for Parley and for what it is measured beside. peers.py runs it.
+# peer_load puts the same load on Parley, etcd or RabbitMQ, to compare them. peers.py runs it.
 set(generated_dir ${CMAKE_CURRENT_BINARY_DIR}/generated)
 file(MAKE_DIRECTORY ${generated_dir})
 set(generated ${generated_dir}/etcd.pb.cc ${generated_dir}/etcd.pb.h ${generated_dir}/etcd.grpc.pb.cc
@@ -13,7 +13,8 @@ target_include_directories(peers_etcd_proto SYSTEM PUBLIC ${generated_dir})
 target_link_libraries(peers_etcd_proto PUBLIC protobuf::libprotobuf gRPC::grpc++)
 target_compile_options(peers_etcd_proto PRIVATE -w)
 set_target_properties(peers_etcd_proto PROPERTIES UNITY_BUILD OFF)
-# What clang-tidy needs, as in proto/, which comes later.
+# clang-tidy needs the generated headers. The call is deferred because proto/, which defines the target
+# parley_generated_headers, is added later.
 add_custom_target(peers_generated_headers DEPENDS ${generated})
 cmake_language(DEFER DIRECTORY ${PROJECT_SOURCE_DIR} CALL add_dependencies parley_generated_headers peers_generated_headers)
 

@@ -1,5 +1,5 @@
-// ClosedLoop: every client has one operation in flight, and begins the next when it ended. One that failed is
-// begun again, and its duration counts from the first attempt. Owned by: main, its thread alone.
+// ClosedLoop keeps one operation in flight for each client, and starts the next as soon as that one ends. A
+// failed operation is retried, and its latency counts from the first attempt. Not thread-safe.
 #pragma once
 
 #include <chrono>
@@ -11,13 +11,14 @@
 
 namespace parley::bench {
 
+// The measurements of one call of ClosedLoop::run().
 struct Stretch {
   std::chrono::nanoseconds length{0};
-  std::vector<std::chrono::nanoseconds> durations;  // of the operations that were acknowledged
-  std::size_t failed = 0;                           // attempts
+  std::vector<std::chrono::nanoseconds> durations;  // The latency of each acknowledged operation.
+  std::size_t failed = 0;                           // The number of failed attempts.
   std::string last_error;
 
-  // `q` from 0 to 1. Zero if nothing was acknowledged.
+  // `q` ranges from 0 to 1. Returns zero if no operation was acknowledged.
   [[nodiscard]] double quantile_ms(double q);
 };
 
@@ -25,12 +26,12 @@ class ClosedLoop {
  public:
   ClosedLoop(Target& target, std::size_t clients);
 
-  // What is in flight at the end stays so for the next stretch.
+  // Runs the load for `length`. Operations that are in flight at the end carry over to the next call.
   [[nodiscard]] Stretch run(std::chrono::nanoseconds length);
 
  private:
   Target& target_;
-  std::vector<std::chrono::steady_clock::time_point> began_;  // by client
+  std::vector<std::chrono::steady_clock::time_point> began_;  // When each client's operation started.
 };
 
 }  // namespace parley::bench

@@ -26,7 +26,7 @@ class EtcdTarget final : public GrpcTarget<etcdserverpb::PutRequest, etcdserverp
   }
 
   std::size_t body_size_bytes_;
-  std::vector<std::unique_ptr<etcdserverpb::KV::Stub>> stubs_;  // by client
+  std::vector<std::unique_ptr<etcdserverpb::KV::Stub>> stubs_;  // Indexed by client.
 };
 
 }  // namespace

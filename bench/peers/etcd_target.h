@@ -1,4 +1,4 @@
-// etcd: an operation is a Put, of each client to a key of its own. Owned by: main, its thread alone.
+// The Target for etcd. An operation is a Put, and each client writes to its own key.
 #pragma once
 
 #include "peers/target.h"

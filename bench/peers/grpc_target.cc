@@ -8,7 +8,8 @@ std::vector<std::shared_ptr<grpc::Channel>> channels_of_clients(const TargetFlag
   std::vector<std::shared_ptr<grpc::Channel>> channels;
   for (std::size_t i = 0; i < flags.servers.size() * kConnectionsPerServer; ++i) {
     grpc::ChannelArguments arguments;
-    arguments.SetInt(GRPC_ARG_USE_LOCAL_SUBCHANNEL_POOL, 1);  // else equal channels share one connection
+    // Without this, gRPC would let channels with the same target share one connection.
+    arguments.SetInt(GRPC_ARG_USE_LOCAL_SUBCHANNEL_POOL, 1);
     channels.push_back(grpc::CreateCustomChannel(flags.servers[i % flags.servers.size()],
                                                  grpc::InsecureChannelCredentials(), arguments));
   }

@@ -1,5 +1,6 @@
-// GrpcTarget: unary calls over one completion queue, the same for every product that speaks gRPC: a derived
-// class says only which call it is. Owned by: main. All calls: one thread.
+// GrpcTarget is the base class of the targets that use gRPC. It makes unary calls over one completion queue,
+// in the same way for every product. A derived class only builds the request and picks the method. Not
+// thread-safe.
 #pragma once
 
 #include <grpcpp/grpcpp.h>
@@ -17,7 +18,7 @@ namespace parley::bench {
 
 constexpr std::chrono::seconds kCallTimeout{10};
 
-// One for each client; those of one server share its connections evenly.
+// Returns a channel for each client. The clients of a server are spread evenly over its connections.
 [[nodiscard]] std::vector<std::shared_ptr<grpc::Channel>> channels_of_clients(const TargetFlags& flags);
 
 [[nodiscard]] std::string describe(const grpc::Status& status);
@@ -48,7 +49,7 @@ class GrpcTarget : public Target {
 
   void begin(std::size_t client) final {
     Call& call = calls_[client];
-    call.reader.reset();  // lives in the memory of the call, which ends with its context
+    call.reader.reset();  // The reader is stored in the call's memory, so destroy it before the old context.
     call.context = std::make_unique<grpc::ClientContext>();
     call.context->set_deadline(std::chrono::system_clock::now() + kCallTimeout);
     call.context->set_wait_for_ready(true);
@@ -71,10 +72,10 @@ class GrpcTarget : public Target {
   }
 
  protected:
-  // Fills the request, which still is the client's last one, and begins the call.
+  // Fills in `request`, which still holds this client's previous request, and starts the call.
   [[nodiscard]] virtual Reader call_server(std::size_t client, grpc::ClientContext& context, Request& request,
                                            grpc::CompletionQueue& queue) = 0;
-  // Of a call that succeeded; empty: none.
+  // Returns an error that is reported inside a successful response, or an empty string if there is none.
   [[nodiscard]] virtual std::string error_in(const Response& /*response*/) const { return ""; }
 
  private:
@@ -88,7 +89,7 @@ class GrpcTarget : public Target {
   };
 
   grpc::CompletionQueue queue_;
-  std::vector<Call> calls_;  // by client
+  std::vector<Call> calls_;  // Indexed by client.
 };
 
 }  // namespace parley::bench

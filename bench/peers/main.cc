@@ -1,5 +1,6 @@
-// peer_load: loads a running cluster, of Parley or of a peer that it is measured beside, by the same clients.
-// Reads a load a line, and answers each with a line of JSON: so peers.py lets clusters take turns.
+// peer_load puts the same closed-loop load on a running cluster of Parley, etcd or RabbitMQ. Each line on
+// stdin describes one load to run, and the program prints its result as one line of JSON. This lets peers.py
+// alternate between the clusters.
 #include <fmt/format.h>
 #include <sys/types.h>
 #include <unistd.h>
@@ -32,7 +33,7 @@ constexpr std::size_t kMostClients = 10'000;
 
 struct Load {
   std::size_t clients = 0;
-  std::size_t servers = 0;  // the first so many of those that are named
+  std::size_t servers = 0;  // How many of the --servers to use, starting with the first.
   std::size_t writes_per_call = 1;
 };
 
@@ -48,7 +49,8 @@ struct Flags {
 
 using MakeTarget = std::function<MadeTarget(const TargetFlags&)>;
 
-// What all loads need is made once.
+// Does the set-up that all loads share, such as creating accounts. Returns a factory for the product's
+// targets.
 std::expected<MakeTarget, std::string> prepare(const Flags& flags) {
   if (flags.product == "etcd") {
     return make_etcd_target;
@@ -68,12 +70,12 @@ std::expected<MakeTarget, std::string> prepare(const Flags& flags) {
   };
 }
 
-// User and system time of a process so far, in ticks. -1: there is none.
+// Returns the user and system time of a process in clock ticks, or -1 if the process does not exist.
 long cpu_ticks(pid_t process) {
   std::ifstream file(fmt::format("/proc/{}/stat", process));
   std::stringstream text;
   text << file.rdbuf();
-  // utime and stime are the 12th and 13th words behind the name, which ends with the last ')'.
+  // utime and stime are the 12th and 13th fields after the process name, which ends at the last ')'.
   const std::string all = text.str();
   std::istringstream words(all.substr(all.rfind(')') + 1));
   std::string word;
@@ -85,7 +87,7 @@ long cpu_ticks(pid_t process) {
   return words >> user >> system ? user + system : -1;
 }
 
-// Of all of them, in microseconds; -1: one has ended.
+// Returns the total CPU time of the processes in microseconds, or -1 if any of them has exited.
 double cpu_us(const std::vector<pid_t>& processes) {
   long ticks = 0;
   for (const pid_t process : processes) {
@@ -98,7 +100,7 @@ double cpu_us(const std::vector<pid_t>& processes) {
   return static_cast<double>(ticks) * 1e6 / static_cast<double>(::sysconf(_SC_CLK_TCK));
 }
 
-// An error text, or nothing.
+// Runs one load and prints its result. Returns an error message on failure.
 std::optional<std::string> print_load(const Flags& flags, const Load& load, const MakeTarget& make_target) {
   const auto named = flags.servers.begin();
   const auto target = make_target({.servers = {named, named + static_cast<std::ptrdiff_t>(load.servers)},
@@ -137,7 +139,7 @@ std::optional<std::string> print_load(const Flags& flags, const Load& load, cons
   return std::nullopt;
 }
 
-// CLIENTS SERVERS WRITES, or nothing.
+// Parses a line of the form "CLIENTS SERVERS WRITES". Returns nullopt if it is malformed or out of range.
 std::optional<Load> parse_load(const std::string& text, const Flags& flags) {
   std::istringstream words(text);
   Load load;
@@ -149,7 +151,7 @@ std::optional<Load> parse_load(const std::string& text, const Flags& flags) {
   return whole && possible ? std::optional(load) : std::nullopt;
 }
 
-// Until there are no more loads. An error text, or nothing.
+// Runs loads until stdin ends. Returns an error message on failure.
 std::optional<std::string> run(const Flags& flags) {
   const auto make_target = prepare(flags);
   if (!make_target) {

@@ -22,7 +22,8 @@ namespace api = parley::v1;
 
 constexpr std::chrono::seconds kRegistrationTimeout{30};
 
-// Random, so that they are new to a cluster that was loaded before, too.
+// Generates request ids and account names at random, so that they do not collide with those of an earlier run
+// on the same cluster.
 class Ids {
  public:
   [[nodiscard]] std::string new_request_id() {
@@ -116,8 +117,8 @@ class ParleyTarget final : public GrpcTarget<Request, Response> {
     request.set_request_id(ids_.new_request_id());
   }
 
-  std::vector<Account> accounts_;                                  // clients share them
-  std::vector<std::unique_ptr<api::MessageService::Stub>> stubs_;  // by client
+  std::vector<Account> accounts_;                                  // Shared by the clients.
+  std::vector<std::unique_ptr<api::MessageService::Stub>> stubs_;  // Indexed by client.
   Ids ids_;
   TargetFlags flags_;
 };

@@ -1,5 +1,5 @@
-// Parley: an operation is a SendMessage or SendMessages, from the client's account to random ones.
-// Owned by: main, its thread alone.
+// The Target for Parley. An operation is a SendMessage or SendMessages call from the client's account to
+// random accounts.
 #pragma once
 
 #include <cstddef>
@@ -16,7 +16,7 @@ struct Account {
   std::string token;
 };
 
-// New ones, at all servers at once: a password is made to cost time.
+// Registers `count` new accounts. Uses all servers in parallel, because password hashing is slow by design.
 [[nodiscard]] std::expected<std::vector<Account>, std::string> register_accounts(
     const std::vector<std::string>& servers, std::size_t count);
 

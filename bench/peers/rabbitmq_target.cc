@@ -28,7 +28,7 @@ struct Closing {
 };
 using Connection = std::unique_ptr<amqp_connection_state_t_, Closing>;
 
-// An error text, or nothing.
+// Returns an error message if `reply` reports that `operation` failed.
 std::optional<std::string> wrong(const amqp_rpc_reply_t& reply, const char* what) {
   switch (reply.reply_type) {
     case AMQP_RESPONSE_NORMAL:
@@ -64,7 +64,7 @@ std::optional<std::string> open_channel(amqp_connection_state_t connection, amqp
   return wrong(amqp_get_rpc_reply(connection), "channel.open");
 }
 
-// Each client has a channel of its own; those of one server share its connections evenly.
+// Each client has its own AMQP channel. The clients of a server are spread evenly over its connections.
 class RabbitmqTarget final : public Target {
  public:
   RabbitmqTarget(std::vector<Connection> connections, const TargetFlags& flags)
@@ -76,7 +76,7 @@ class RabbitmqTarget final : public Target {
     }
   }
 
-  // An error text, or nothing.
+  // Opens each client's channel and enables publisher confirms. Returns an error message on failure.
   [[nodiscard]] std::optional<std::string> open_channels() {
     for (std::size_t client = 0; client < in_flight_.size(); ++client) {
       amqp_connection_state_t connection = connection_of(client);
@@ -131,7 +131,7 @@ class RabbitmqTarget final : public Target {
     return connections_[client % connections_.size()].get();
   }
   [[nodiscard]] amqp_channel_t channel_of(std::size_t client) const {
-    return static_cast<amqp_channel_t>(client / connections_.size() + 1);  // 0 is the connection itself
+    return static_cast<amqp_channel_t>(client / connections_.size() + 1);  // Channel 0 is reserved by AMQP.
   }
 
   void end(std::size_t client, std::string error) {
@@ -141,7 +141,7 @@ class RabbitmqTarget final : public Target {
     }
   }
 
-  // All that has come on a connection.
+  // Handles all frames that have arrived on the connection `index`.
   void read(std::size_t index) {
     amqp_connection_state_t connection = connections_[index].get();
     const timeval at_once{};
@@ -152,7 +152,7 @@ class RabbitmqTarget final : public Target {
         return;
       }
       if (status != AMQP_STATUS_OK) {
-        polled_[index].fd = -1;  // which poll passes over
+        polled_[index].fd = -1;  // poll() ignores negative descriptors.
         for (std::size_t client = index; client < in_flight_.size(); client += connections_.size()) {
           end(client, amqp_error_string2(status));
         }
@@ -168,9 +168,9 @@ class RabbitmqTarget final : public Target {
   }
 
   std::vector<Connection> connections_;
-  std::vector<pollfd> polled_;   // by connection
-  std::vector<bool> in_flight_;  // by client
-  std::deque<Ended> ended_;      // that nobody asked for yet
+  std::vector<pollfd> polled_;   // Indexed by connection.
+  std::vector<bool> in_flight_;  // Indexed by client.
+  std::deque<Ended> ended_;      // Results that have not been returned to the caller yet.
   std::size_t body_size_bytes_;
 };
 
@@ -215,7 +215,7 @@ MadeTarget make_rabbitmq_target(const TargetFlags& flags) {
 
 }  // namespace parley::bench
 
-#else  // what only this bench needs is not asked of everyone who builds Parley
+#else  // librabbitmq is optional, because only this benchmark needs it.
 
 namespace parley::bench {
 namespace {

@@ -1,5 +1,5 @@
-// RabbitMQ: an operation is a persistent message to a quorum queue, published on a channel of each client and
-// ended by the broker's confirmation. Owned by: main, its thread alone.
+// The Target for RabbitMQ. An operation publishes a persistent message to a quorum queue, on the client's own
+// channel, and ends when the broker confirms it.
 #pragma once
 
 #include <optional>
@@ -10,7 +10,8 @@
 
 namespace parley::bench {
 
-// Makes the queue, with a replica on each server; the first one leads it. An error text, or nothing.
+// Creates the queue, with a replica on each server and its leader on the first. Returns an error message on
+// failure.
 [[nodiscard]] std::optional<std::string> declare_queue(const std::vector<std::string>& servers);
 
 [[nodiscard]] MadeTarget make_rabbitmq_target(const TargetFlags& flags);

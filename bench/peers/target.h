@@ -1,5 +1,6 @@
-// Target: what one operation is, and the connections that it takes: a durable write to Parley or to one of
-// its peers. Owned by: main. All calls: one thread.
+// Target is the interface to a product under test: Parley, or a product that it is compared with. A target
+// holds the connections and defines the operation that is measured, which is always a durable write. Targets
+// are not thread-safe.
 #pragma once
 
 #include <chrono>
@@ -14,7 +15,7 @@ namespace parley::bench {
 
 struct Ended {
   std::size_t client = 0;
-  std::string error;  // empty: it was acknowledged
+  std::string error;  // Empty if the operation was acknowledged.
 };
 
 class Target {
@@ -24,23 +25,23 @@ class Target {
   Target& operator=(const Target&) = delete;
   virtual ~Target() = default;
 
-  // Begins an operation of a client that has none in flight.
+  // Starts an operation for `client`, which must not have one in flight.
   virtual void begin(std::size_t client) = 0;
-  // The next operation that ended, of any client; nothing: none did by then.
+  // Waits for any client's operation to end. Returns nullopt if none ends before `until`.
   [[nodiscard]] virtual std::optional<Ended> next(std::chrono::steady_clock::time_point until) = 0;
 };
 
 struct TargetFlags {
-  std::vector<std::string> servers;  // HOST:PORT; client i is served by the i-th, round and round
+  std::vector<std::string> servers;  // Each is HOST:PORT. Client i uses servers[i % servers.size()].
   std::size_t clients = 0;
   std::size_t body_size_bytes = 0;
-  std::size_t writes_per_call = 1;  // more: Parley alone
+  std::size_t writes_per_call = 1;  // Only Parley supports more than one.
 };
 
-// A target that is ready for its first operation, or why there is none.
+// A target that is ready for its first operation, or an error message.
 using MadeTarget = std::expected<std::unique_ptr<Target>, std::string>;
 
-// The connections to each server, whatever the protocol: the clients share them.
+// The number of connections to each server, for every product. The clients share them.
 constexpr std::size_t kConnectionsPerServer = 2;
 
 }  // namespace parley::bench

@@ -1,6 +1,7 @@
-// watch_load: many watch streams over HTTP on one node, from this process: what they cost the node in memory,
-// how long an event takes to the last of them, and (--kill) whether all of them go on elsewhere, without gap
-// or repeat, when that node is killed. Every event of every stream is counted. Starts its own local cluster.
+// watch_load starts a local cluster and opens many watch streams over HTTP to one of its nodes. It measures
+// the node's memory use per stream, and how long an event takes to reach the last stream. With --kill, it
+// kills that node and checks that all streams resume at other nodes. It counts every event of every stream,
+// and fails if any is missing or repeated.
 #include <fmt/format.h>
 #include <poll.h>
 
@@ -27,7 +28,7 @@ using Clock = std::chrono::steady_clock;
 
 constexpr std::chrono::seconds kPatience{120};
 constexpr std::size_t kTalkers = 10;
-constexpr int kSettle_ms = 3'000;  // a heartbeat of each stream lies in it
+constexpr int kSettle_ms = 3'000;  // Long enough for every stream to get a heartbeat.
 
 struct Flags {
   std::string program;
@@ -40,7 +41,7 @@ struct Flags {
   bool kill = false;
 };
 
-// A folder of its own, gone with the object.
+// A new folder, which the destructor deletes with its contents.
 class TemporaryFolder {
  public:
   TemporaryFolder() : path_((std::filesystem::temp_directory_path() / "parley-watch-XXXXXX").string()) {
@@ -82,7 +83,7 @@ void print_latencies(const load::Deliveries& deliveries) {
       from_send.quantile_ms(0.5), from_send.quantile_ms(0.99)));
 }
 
-// Whether each stream was given exactly what it should have been.
+// Prints the event counts. Returns true if every stream received exactly the events that it should have.
 bool print_tally(const Flags& flags, const load::Watchers& watchers) {
   const load::Deliveries deliveries = watchers.deliveries();
   const load::WatchersSeen seen = watchers.seen();
@@ -93,7 +94,7 @@ bool print_tally(const Flags& flags, const load::Watchers& watchers) {
   return deliveries.missing() + seen.repeated + seen.foreign + seen.resyncs == 0;
 }
 
-// Who leads, by what the nodes say: during an election nobody does.
+// Returns the leader's index. Polls, because there is no leader during an election.
 std::optional<std::size_t> find_leader(client::Client& client, const LocalCluster& cluster) {
   const Clock::time_point end = Clock::now() + kPatience;
   while (Clock::now() < end) {
@@ -106,7 +107,8 @@ std::optional<std::size_t> find_leader(client::Client& client, const LocalCluste
   return std::nullopt;
 }
 
-// Half of the messages, the kill where it was asked for, and the other half.
+// Sends all messages and waits for their delivery. With --kill, kills the watched node halfway through.
+// Returns the exit code.
 int talk(const Flags& flags, LocalCluster& cluster, std::size_t watched, load::Load& load,
          const load::Watchers& watchers) {
   load::Figures figures(Clock::now());
@@ -122,7 +124,7 @@ int talk(const Flags& flags, LocalCluster& cluster, std::size_t watched, load::L
     return fail(fmt::format("{} sends failed: {}", figures.sends.errors, figures.last_error));
   }
   const Clock::time_point all_sent_at = Clock::now();
-  // What does not come in this time is told as missing.
+  // Events that do not arrive within this time are reported as missing.
   const bool all_came = watchers.wait_delivered(kPatience);
   const Clock::time_point all_came_at = Clock::now();
   const bool all_served = all_came && watchers.wait_served(kPatience);
