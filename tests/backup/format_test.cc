@@ -1,3 +1,4 @@
+// Tests that the backup format survives a round trip and detects corruption.
 #include "backup/format.h"
 
 #include <gtest/gtest.h>
@@ -16,7 +17,7 @@ Contents contents_of(const std::string& state) {
           .hash = 9};
 }
 
-// Noise, and long runs that unpack to far more than a buffer.
+// Returns random bytes mixed with long runs of one byte. A run decompresses to far more than one buffer.
 std::string some_state(std::size_t size_bytes, std::mt19937& random) {
   std::string state;
   while (state.size() < size_bytes) {
@@ -45,7 +46,7 @@ std::expected<std::string, std::string> unpacked(std::string_view bytes, std::si
   return state;
 }
 
-TEST(BackupFormat, ComesBackHoweverItIsCutIntoPieces) {
+TEST(BackupFormat, RoundTripsWithAnyPieceSize) {
   std::mt19937 random(1);
   for (const std::size_t piece_bytes : {7UL, 80UL, 65'536UL, 5'000'000UL}) {
     const std::string state = some_state(2'000'000, random);
@@ -59,7 +60,7 @@ TEST(BackupFormat, ComesBackHoweverItIsCutIntoPieces) {
   }
 }
 
-TEST(BackupFormat, EveryFlippedBitEveryCutAndEveryAdditionIsRefused) {
+TEST(BackupFormat, RejectsEveryBitFlipTruncationAndTrailingByte) {
   std::mt19937 random(2);
   const std::string state = some_state(40, random) + std::string(1'000, 'x');
   Contents contents = contents_of(state);

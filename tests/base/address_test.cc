@@ -1,3 +1,4 @@
+// Tests parsing and formatting of HOST:PORT addresses, including the error messages for common mistakes.
 #include "base/address.h"
 
 #include <gmock/gmock.h>
@@ -10,7 +11,7 @@ namespace {
 
 using ::testing::HasSubstr;
 
-TEST(Address, HostAndPort) {
+TEST(Address, ParsesHostAndPort) {
   const auto address = parse_address("node3.example:7701");
   ASSERT_TRUE(address.has_value());
   EXPECT_EQ(address->host, "node3.example");
@@ -18,7 +19,7 @@ TEST(Address, HostAndPort) {
   EXPECT_EQ(to_string(*address), "node3.example:7701");
 }
 
-TEST(Address, Ipv6StandsInBrackets) {
+TEST(Address, RequiresBracketsAroundIpv6Host) {
   const auto address = parse_address("[::1]:7700");
   ASSERT_TRUE(address.has_value());
   EXPECT_EQ(address->host, "::1");
@@ -30,14 +31,14 @@ TEST(Address, Ipv6StandsInBrackets) {
   }
 }
 
-TEST(Address, SchemeIsRefusedWithAHint) {
+TEST(Address, RejectsUrlSchemeWithHint) {
   const auto address = parse_address("http://localhost:8080/");
   ASSERT_FALSE(address.has_value());
   EXPECT_THAT(address.error(), HasSubstr("\"localhost:8080\""));
   EXPECT_THAT(parse_address("http://localhost").error(), HasSubstr("\"localhost:PORT\""));
 }
 
-TEST(Address, WhatIsNoAddress) {
+TEST(Address, RejectsMalformedAddresses) {
   for (const std::string text :
        {"", "host", ":1", "host:", "host:0", "host:65536", "host:-1", "host:1x", "a b:1", "a,b:1"}) {
     EXPECT_FALSE(parse_address(text).has_value()) << text;
@@ -45,19 +46,19 @@ TEST(Address, WhatIsNoAddress) {
   EXPECT_TRUE(parse_address("host:0", true).has_value());
 }
 
-TEST(Address, WhatSeparatesWronglyIsNamed) {
+TEST(Address, ErrorNamesTheWrongSeparator) {
   EXPECT_THAT(parse_address("127.0.0.1:1;127.0.0.1:2").error(), HasSubstr("by commas, not by ;"));
   EXPECT_THAT(parse_address("127.0.0.1:7700:").error(), HasSubstr("one : too many"));
 }
 
-TEST(Address, ASpaceIsNamed) {
+TEST(Address, ErrorNamesStraySpaceOrEqualsSign) {
   EXPECT_EQ(parse_address(" 127.0.0.1:7700").error(), "there is a space in \" 127.0.0.1:7700\"");
   EXPECT_EQ(parse_address("127.0.0.1 :7700").error(), "there is a space in \"127.0.0.1 :7700\"");
   EXPECT_EQ(parse_address("127.0.0.1: 7700").error(), "there is a space in \"127.0.0.1: 7700\"");
   EXPECT_THAT(parse_address("1=127.0.0.1:7700").error(), HasSubstr("no host has a \"=\""));
 }
 
-TEST(Address, Loopback) {
+TEST(Address, RecognizesLoopbackHosts) {
   EXPECT_TRUE((Address{"127.0.0.9", 1}).is_loopback());
   EXPECT_TRUE((Address{"localhost", 1}).is_loopback());
   EXPECT_TRUE((Address{"LocalHost", 1}).is_loopback());

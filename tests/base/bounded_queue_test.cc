@@ -1,3 +1,4 @@
+// Tests BoundedQueue when it is full, empty or closed.
 #include "base/bounded_queue.h"
 
 #include <gtest/gtest.h>
@@ -10,17 +11,17 @@
 namespace parley::base {
 namespace {
 
-TEST(BoundedQueue, RefusesWhenFullAndLeavesTheItem) {
+TEST(BoundedQueue, RejectsPushWhenFullWithoutConsumingItem) {
   BoundedQueue<std::unique_ptr<int>> queue("test", 1);
   EXPECT_TRUE(queue.try_push(std::make_unique<int>(1)));
   auto second = std::make_unique<int>(2);
   EXPECT_FALSE(queue.try_push(std::move(second)));
-  ASSERT_NE(second, nullptr);  // NOLINT(bugprone-use-after-move): that it is untouched is the point
+  ASSERT_NE(second, nullptr);  // NOLINT(bugprone-use-after-move): a failed push must not move the item
   EXPECT_EQ(queue.pop_all().size(), 1U);
   EXPECT_TRUE(queue.try_push(std::move(second)));
 }
 
-TEST(BoundedQueue, WaitsForRoomAndForItems) {
+TEST(BoundedQueue, BlocksProducerWhenFullAndConsumerWhenEmpty) {
   BoundedQueue<int> queue("test", 2);
   std::thread producer([&queue] {
     for (int i = 0; i < 100; ++i) {
@@ -43,12 +44,12 @@ TEST(BoundedQueue, WaitsForRoomAndForItems) {
   EXPECT_EQ(next, 100);
 }
 
-TEST(BoundedQueue, DeadlineWithoutItems) {
+TEST(BoundedQueue, PopReturnsNothingAtDeadline) {
   BoundedQueue<int> queue("test", 2);
   EXPECT_TRUE(queue.pop_all_until(std::chrono::steady_clock::now()).empty());
 }
 
-TEST(BoundedQueue, ClosedRefusesButDrains) {
+TEST(BoundedQueue, ClosedQueueRejectsPushesButCanBeDrained) {
   BoundedQueue<int> queue("test", 2);
   EXPECT_TRUE(queue.try_push(1));
   queue.close();

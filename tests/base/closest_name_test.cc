@@ -1,3 +1,4 @@
+// Tests the "did you mean" suggestions for mistyped commands and flags.
 #include "base/closest_name.h"
 
 #include <gtest/gtest.h>
@@ -5,7 +6,7 @@
 namespace parley::base {
 namespace {
 
-TEST(ClosestName, IsOneThatWasProbablyMeant) {
+TEST(ClosestName, SuggestsNameOnlyForLikelyTypos) {
   const std::vector<std::string_view> names = {"inbox", "send", "--client", "--json"};
   for (const auto& [typed, meant] :
        {std::pair("inbxo", "inbox"), std::pair("sned", "send"), std::pair("sendd", "send"),

@@ -1,3 +1,4 @@
+// Tests the default and the portable implementation of CRC-32C.
 #include "base/crc32c.h"
 
 #include <gtest/gtest.h>
@@ -8,8 +9,8 @@
 namespace parley::base {
 namespace {
 
-// Vectors of RFC 3720, B.4, and the usual check value.
-TEST(Crc32c, gives_the_published_values) {
+// The vectors are the standard check value for "123456789" and those of RFC 3720, appendix B.4.
+TEST(Crc32c, MatchesPublishedTestVectors) {
   std::string ascending;
   for (int i = 0; i < 32; ++i) ascending += static_cast<char>(i);
   for (auto* const crc : {crc32c, crc32c_portable}) {
@@ -21,7 +22,7 @@ TEST(Crc32c, gives_the_published_values) {
   }
 }
 
-TEST(Crc32c, goes_on_from_any_point_and_agrees_with_the_portable_one) {
+TEST(Crc32c, ResumesAtAnyOffsetAndMatchesPortableVersion) {
   std::mt19937_64 random(7);
   for (int round = 0; round < 500; ++round) {
     std::string bytes(random() % 300, '\0');

@@ -1,3 +1,4 @@
+// Tests that a failed ensure() aborts the process and prints its message.
 #include "base/ensure.h"
 
 #include <gtest/gtest.h>
@@ -5,7 +6,7 @@
 namespace parley::base {
 namespace {
 
-TEST(EnsureDeathTest, StopsTheProcessInEveryBuild) {
+TEST(EnsureDeathTest, AbortsInEveryBuildType) {
   ensure(true, "holds");
   EXPECT_DEATH(ensure(false, "commit never goes back"), "commit never goes back");
 }

@@ -1,4 +1,4 @@
-// Why an address cannot be listened at, in people's words.
+// Tests the messages that explain why an address could not be bound.
 #include "base/listening.h"
 
 #include <gmock/gmock.h>
@@ -11,7 +11,7 @@ namespace {
 
 using ::testing::HasSubstr;
 
-TEST(Listening, IsRefusedInPeoplesWords) {
+TEST(ListenAddress, DescribesBindErrorsInPlainLanguage) {
   EXPECT_THAT(listen_trouble(EACCES), HasSubstr("ports below 1024 need root"));
   EXPECT_EQ(listen_trouble(EADDRINUSE), "the address is in use");
   EXPECT_EQ(listen_trouble(EADDRNOTAVAIL), "this machine has no such address");

@@ -1,3 +1,4 @@
+// Tests Parker, with which one thread sleeps until another wakes it.
 #include "base/parker.h"
 
 #include <gtest/gtest.h>
@@ -10,25 +11,25 @@ namespace {
 
 using std::chrono::steady_clock;
 
-TEST(Parker, AWakeBeforeTheWaitIsKeptOnce) {
+TEST(Parker, WakeBeforeWaitIsRemembered) {
   Parker parker;
   parker.wake();
   parker.wake();
-  parker.wait();  // returns: it was woken
+  parker.wait();  // Returns at once, because of the earlier wake().
   const auto until = steady_clock::now() + std::chrono::milliseconds(20);
-  while (steady_clock::now() < until) {  // and that is used up
+  while (steady_clock::now() < until) {  // No wake-up is left, so this waits.
     parker.wait_until(until);
   }
 }
 
-TEST(Parker, APastDeadlineDoesNotWait) {
+TEST(Parker, DoesNotWaitForPastDeadline) {
   Parker parker;
   parker.wait_until(steady_clock::time_point::min());
   parker.wait_until(steady_clock::now());
 }
 
-// Every number is seen, however wake and sleep fall together.
-TEST(Parker, NoWakeIsLost) {
+// Two threads wake each other in turn. A single lost wake-up would hang the test.
+TEST(Parker, NeverLosesWakeUp) {
   constexpr int kRounds = 20'000;
   Parker sleeper;
   Parker answer;

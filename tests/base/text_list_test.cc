@@ -1,3 +1,4 @@
+// Tests splitting a comma-separated list.
 #include "base/text_list.h"
 
 #include <gmock/gmock.h>
@@ -9,14 +10,14 @@ namespace {
 using ::testing::ElementsAre;
 using ::testing::IsEmpty;
 
-TEST(TextList, BlanksAroundAnItemAreNoPartOfIt) {
+TEST(SplitList, TrimsWhitespaceAroundItems) {
   EXPECT_THAT(split_list("a:1,b:2"), ElementsAre("a:1", "b:2"));
   EXPECT_THAT(split_list(" a:1,  b:2\t,\n  c:3\r\n"), ElementsAre("a:1", "b:2", "c:3"));
   EXPECT_THAT(split_list("a:1,\u00a0b:2"), ElementsAre("a:1", "b:2"));
   EXPECT_THAT(split_list("a b:1"), ElementsAre("a b:1"));
 }
 
-TEST(TextList, NothingIsNoItem) {
+TEST(SplitList, SkipsEmptyItems) {
   EXPECT_THAT(split_list("a:1,"), ElementsAre("a:1"));
   EXPECT_THAT(split_list("a:1, ,b:2"), ElementsAre("a:1", "b:2"));
   EXPECT_THAT(split_list(""), IsEmpty());

@@ -1,4 +1,5 @@
-// Where browsers find a node, as flags and announcements write it.
+// Tests parsing and formatting of the address at which browsers reach a node, as it appears in flags and
+// announcements.
 #include "base/web_address.h"
 
 #include <gmock/gmock.h>
@@ -12,7 +13,7 @@ namespace {
 using ::testing::HasSubstr;
 using ::testing::Not;
 
-TEST(WebAddress, IsAHostWithAPortOrAUrl) {
+TEST(WebAddress, ParsesHostWithPortOrUrl) {
   const struct {
     const char* text;
     const char* url;
@@ -36,7 +37,7 @@ TEST(WebAddress, IsAHostWithAPortOrAUrl) {
   }
 }
 
-TEST(WebAddress, WhatIsWrongIsSaidWithACure) {
+TEST(WebAddress, RejectsInvalidAddressesAndSuggestsFix) {
   EXPECT_THAT(parse_web_address("chat.example.org").error(), HasSubstr("https://chat.example.org"));
   EXPECT_THAT(parse_web_address("ftp://chat.example.org").error(), HasSubstr("https://"));
   EXPECT_THAT(parse_web_address("chat.example.org/chat").error(), Not(HasSubstr("8080")));

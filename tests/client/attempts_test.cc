@@ -1,3 +1,4 @@
+// Tests RetryState with a fake clock: when it retries, when it gives up, and which error it reports.
 #include "client/attempts.h"
 
 #include <gtest/gtest.h>
@@ -36,7 +37,7 @@ class AttemptsTest : public ::testing::Test {
   Attempts attempts_{2, {.deadline = kStart + seconds(10), .nobody_after = milliseconds(1'000)}};
 };
 
-TEST_F(AttemptsTest, NobodyIsThereOnceAllHaveRefusedForAWhile) {
+TEST_F(AttemptsTest, ClusterIsUnreachableOnceAllServersRefusedForLongEnough) {
   EXPECT_FALSE(attempts_.is_nobody_there(now_));
   fail(0, no_connection(), true);
   now_ += seconds(5);
@@ -48,7 +49,7 @@ TEST_F(AttemptsTest, NobodyIsThereOnceAllHaveRefusedForAWhile) {
   EXPECT_FALSE(attempts_.is_nobody_there(now_ + seconds(9))) << "one is silent, and not away";
 }
 
-TEST_F(AttemptsTest, TheOtherServerIsAskedAtOnceAndThenThereArePauses) {
+TEST_F(AttemptsTest, TriesOtherServerAtOnceThenBacksOff) {
   fail(0, no_connection(), true);
   EXPECT_EQ(attempts_.next(now_, milliseconds(0)), now_);
   fail(1, no_connection(), true);
@@ -60,7 +61,7 @@ TEST_F(AttemptsTest, TheOtherServerIsAskedAtOnceAndThenThereArePauses) {
   EXPECT_EQ(attempts_.next(now_, milliseconds(0)), now_ + milliseconds(500));
 }
 
-TEST_F(AttemptsTest, NoneIsBegunThatCannotBeAnsweredInTime) {
+TEST_F(AttemptsTest, StartsNoAttemptTooCloseToDeadline) {
   fail(0, no_connection(), true);
   attempts_.need(milliseconds(100));
   EXPECT_TRUE(attempts_.next(kStart + milliseconds(9'899), milliseconds(0)));
@@ -68,13 +69,13 @@ TEST_F(AttemptsTest, NoneIsBegunThatCannotBeAnsweredInTime) {
   EXPECT_EQ(attempts_.connected_by(), kStart + milliseconds(9'900));
 }
 
-TEST_F(AttemptsTest, WhatANodeSaidOfTheClusterIsToldAndNotWhichOtherOneIsDead) {
+TEST_F(AttemptsTest, ReportsNoLeaderErrorRatherThanDeadServer) {
   fail(0, answer(base::Code::unavailable, "no leader"));
   EXPECT_EQ(told(fail(1, no_connection(), true)), "no leader");
   EXPECT_EQ(told(fail(0, answer(base::Code::not_found, "no such account"))), "no such account");
 }
 
-TEST_F(AttemptsTest, AStrangerIsTheAnswerOnlyWhereAllAre) {
+TEST_F(AttemptsTest, ReportsForeignServerErrorOnlyIfAllAreForeign) {
   fail(0, no_connection());
   const AttemptError one = fail(1, answer(base::Code::unauthenticated, "another cluster's token", true));
   EXPECT_TRUE(one.is_stranger);
@@ -85,7 +86,7 @@ TEST_F(AttemptsTest, AStrangerIsTheAnswerOnlyWhereAllAre) {
   EXPECT_FALSE(attempts_.is_nobody_there(now_ + seconds(9)));
 }
 
-TEST_F(AttemptsTest, TheOutcomeIsThatOfTheCall) {
+TEST_F(AttemptsTest, ReportedErrorKeepsOutcomeOfCall) {
   fail(0, answer(base::Code::unavailable, "no leader"));
   AttemptError last = fail(1, no_connection(), true);
   last.error.outcome = base::Outcome::unknown;

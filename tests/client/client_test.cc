@@ -1,4 +1,5 @@
-// The client library against scripted servers: each test is a fault and what the caller must hear of it.
+// Tests Client against scripted servers. Most tests inject a fault, and check the retries and the outcome
+// that the caller sees.
 #include "client/client.h"
 
 #include <gmock/gmock.h>
@@ -36,7 +37,7 @@ ClientOptions options_for(std::vector<base::Address> servers) {
   ClientOptions options;
   options.servers = std::move(servers);
   options.timeout = seconds(60);
-  // Attempts are counted: a slow machine makes no further ones.
+  // Tests count attempts, so use long timeouts that a slow machine cannot exceed.
   options.connect_timeout = options.attempt_timeout = options.keepalive_interval = seconds(20);
   options.first_server = 0;
   return options;
@@ -49,7 +50,8 @@ v1::SendMessageRequest hello() {
   return request;
 }
 
-// Remembers the request ids that it was sent, and lets the first `faults` attempts fail.
+// A fake SendMessage handler that records the request ids, and fails the first `faults` attempts with
+// `fault`.
 class Sends {
  public:
   Sends(int faults, grpc::Status fault) : faults_(faults), fault_(std::move(fault)) {}
@@ -97,17 +99,17 @@ TEST(Client, RetriesWithTheSameRequestId) {
   EXPECT_EQ(retries[0].error.outcome, base::Outcome::unknown);
 }
 
-TEST(Client, FindsALivingServer) {
+TEST(Client, FailsOverToLiveServer) {
   Sends sends(0, grpc::Status::OK);
   const ScriptedServer living(sends.script());
   Client client(options_for({dead_address(), dead_address(), living.address()}));
   EXPECT_TRUE(std::holds_alternative<Done<v1::SendMessageResponse>>(client.send_message(hello())));
 }
 
-TEST(Client, WhereNobodyListensTheCallEndsAndSaysWhatWasTried) {
+TEST(Client, GivesUpAndListsServersWhenNoneListens) {
   const std::vector<base::Address> dead = {dead_address(), dead_address(), dead_address()};
   auto options = options_for(dead);
-  options.timeout = seconds(600);  // longer than the test may take
+  options.timeout = seconds(600);  // Longer than the test may run.
   Client client(std::move(options));
   const CallOptions call{.nobody_after = milliseconds(100)};
   const auto outcome = client.send_message(hello(), call);
@@ -122,7 +124,7 @@ TEST(Client, WhereNobodyListensTheCallEndsAndSaysWhatWasTried) {
   EXPECT_EQ(status.error().reason, "NO_CONNECTION");
 }
 
-TEST(Client, WhileOneNodeIsAliveItWaits) {
+TEST(Client, KeepsRetryingWhileOneNodeResponds) {
   Sends sends(5, refused_status(grpc::StatusCode::UNAVAILABLE, "no leader"));
   const ScriptedServer living(sends.script());
   Client client(options_for({dead_address(), living.address(), dead_address()}));
@@ -130,7 +132,7 @@ TEST(Client, WhileOneNodeIsAliveItWaits) {
   EXPECT_TRUE(std::holds_alternative<Done<v1::SendMessageResponse>>(outcome));
 }
 
-TEST(Client, AWriteThatMayHaveHappenedWaitsAlthoughNobodyListensAnyMore) {
+TEST(Client, KeepsRetryingUnknownWriteEvenIfNoServerListens) {
   Sends sends(100, {grpc::StatusCode::UNAVAILABLE, "reply lost"});
   auto server = std::make_unique<ScriptedServer>(sends.script());
   const base::Address address = server->address();
@@ -152,9 +154,9 @@ TEST(Client, AWriteThatMayHaveHappenedWaitsAlthoughNobodyListensAnyMore) {
   EXPECT_EQ(later.ids(), std::vector<std::string>{sends.ids().front()});
 }
 
-// Whichever server was asked last: that the cluster has no majority is what is wrong, not that one node is
-// dead.
-TEST(Client, WhatANodeSaysOfTheClusterIsToldRatherThanWhoIsDead) {
+// The real problem is that the cluster has no majority. The error must say so even if the last attempt went
+// to a dead server.
+TEST(Client, ReportsNoLeaderErrorRatherThanDeadServer) {
   Script script;
   script.send_message = [](grpc::ServerContext&, const v1::SendMessageRequest&, v1::SendMessageResponse&) {
     return refused_status(grpc::StatusCode::UNAVAILABLE, "No leader");
@@ -174,7 +176,7 @@ TEST(Client, WhatANodeSaysOfTheClusterIsToldRatherThanWhoIsDead) {
   EXPECT_EQ(answer.error().message, "No leader");
 }
 
-TEST(Client, SpreadsItsCalls) {
+TEST(Client, SpreadsCallsOverServers) {
   Sends here(0, grpc::Status::OK);
   Sends there(0, grpc::Status::OK);
   const ScriptedServer first(here.script());
@@ -187,13 +189,14 @@ TEST(Client, SpreadsItsCalls) {
   EXPECT_THAT(there.ids(), SizeIs(5));
 }
 
-// A last attempt of a few milliseconds would only make a refusal an unknown outcome.
-TEST(Client, WhatWasRefusedIsNotTriedAgainJustBeforeTheEnd) {
+// A last attempt with only a few milliseconds left would time out, and turn the refusal into an unknown
+// outcome.
+TEST(Client, DoesNotRetryRefusedWriteJustBeforeDeadline) {
   std::atomic<int> attempts = 0;
   Script script;
   script.send_message = [&](grpc::ServerContext& context, const v1::SendMessageRequest&,
                             v1::SendMessageResponse&) {
-    if (++attempts > 1) {  // not answered in the time that is left
+    if (++attempts > 1) {  // A retry would get no response before the deadline.
       EXPECT_TRUE(testing::wait_until([&] { return context.IsCancelled(); }));
       return grpc::Status(grpc::StatusCode::CANCELLED, "");
     }
@@ -210,15 +213,15 @@ TEST(Client, WhatWasRefusedIsNotTriedAgainJustBeforeTheEnd) {
   EXPECT_EQ(attempts, 1);
 }
 
-TEST(Client, NobodyThereIsRefusedNotUnknown) {
+TEST(Client, WriteWithoutConnectionIsRefusedNotUnknown) {
   Client client(options_for({dead_address(), dead_address()}));
   const auto outcome = client.send_message(hello(), {.timeout = milliseconds(500)});
   ASSERT_TRUE(std::holds_alternative<Refused>(outcome));
   EXPECT_EQ(std::get<Refused>(outcome).error.code, base::Code::unavailable);
 }
 
-// docs/testing.md, J22
-TEST(Client, J22_ReplyLostThenOverloadIsUnknownNeverFailed) {
+// Scenario J22 of tests/scenarios.md.
+TEST(Client, J22_LostReplyThenOverloadIsUnknownNotRefused) {
   std::atomic<int> attempts = 0;
   Script script;
   script.send_message = [&](grpc::ServerContext&, const v1::SendMessageRequest&, v1::SendMessageResponse&) {
@@ -248,7 +251,7 @@ TEST(Client, RefusalWithPositionAfterALostReplyIsFinal) {
   EXPECT_EQ(std::get<Refused>(outcome).error.position.value(), 9U);
 }
 
-TEST(Client, AWrongClockMakesANewIdByTheServersTime) {
+TEST(Client, RegeneratesRejectedRequestIdFromServerTime) {
   constexpr std::int64_t kServerTime_ms = 1'800'000'000'000;
   std::vector<std::int64_t> times;
   Script script;
@@ -274,8 +277,10 @@ TEST(Client, AWrongClockMakesANewIdByTheServersTime) {
   EXPECT_THAT(times, ::testing::ElementsAre(1'000, kServerTime_ms, kServerTime_ms));
 }
 
-// What lies so far back may have been forgotten; but this id was made a moment ago, and never sent before.
-TEST(Client, AClockThatIsDaysBehindMakesANewIdByTheServersTime) {
+// The server cannot tell whether an id this old was executed and then forgotten. The client can: it has just
+// generated the id and never sent it before. That does not hold for the caller's own id at the end of the
+// test.
+TEST(Client, RegeneratesRequestIdWhenClockIsDaysBehind) {
   constexpr std::int64_t kServerTime_ms = 1'800'000'000'000;
   constexpr std::int64_t kTwoDaysBack_ms = kServerTime_ms - 2 * base::kResultLifetime_ms;
   std::vector<std::int64_t> times;
@@ -309,7 +314,7 @@ TEST(Client, AClockThatIsDaysBehindMakesANewIdByTheServersTime) {
   EXPECT_EQ(std::get<Unknown>(outcome).request_id, again.request_id());
 }
 
-TEST(Client, ASilentServerIsLeftForAnother) {
+TEST(Client, FailsOverFromSilentServer) {
   std::atomic<bool> release = false;
   Script silent;
   silent.send_message = [&](grpc::ServerContext& context, const v1::SendMessageRequest&,
@@ -327,7 +332,7 @@ TEST(Client, ASilentServerIsLeftForAnother) {
   release = true;
 }
 
-TEST(Client, AServerThatComesBackIsFoundAgain) {
+TEST(Client, ReconnectsToServerThatComesBack) {
   const base::Address address = dead_address();
   Client client(options_for({address}));
   EXPECT_TRUE(std::holds_alternative<Refused>(client.send_message(hello(), {.timeout = milliseconds(300)})));
@@ -336,12 +341,12 @@ TEST(Client, AServerThatComesBackIsFoundAgain) {
   EXPECT_TRUE(std::holds_alternative<Done<v1::SendMessageResponse>>(client.send_message(hello())));
 }
 
-TEST(Client, AServerThatStaysDeadDelaysNoCall) {
+TEST(Client, DeadServerDoesNotDelayCalls) {
   Sends sends(0, grpc::Status::OK);
   const ScriptedServer living(sends.script());
   ClientOptions options = options_for({dead_address(), living.address()});
   options.timeout = std::chrono::minutes(30);
-  options.connect_timeout = std::chrono::minutes(10);  // a call that waits for it does not end in time
+  options.connect_timeout = std::chrono::minutes(10);  // A call that waited for this would fail the test.
   options.skip = {.first = milliseconds(0), .most = milliseconds(0)};
   Client client(options);
   const auto begin = std::chrono::steady_clock::now();
@@ -351,7 +356,7 @@ TEST(Client, AServerThatStaysDeadDelaysNoCall) {
   EXPECT_LT(std::chrono::steady_clock::now() - begin, std::chrono::minutes(5));
 }
 
-TEST(Client, StopEndsACall) {
+TEST(Client, StopTokenCancelsCall) {
   Client client(options_for({dead_address()}));
   std::stop_source stop;
   const std::jthread stopper([&stop] { stop.request_stop(); });
@@ -359,7 +364,7 @@ TEST(Client, StopEndsACall) {
   EXPECT_TRUE(std::holds_alternative<Refused>(outcome));
 }
 
-TEST(Client, ReadsAreRepeatedUntilTheyAreAnswered) {
+TEST(Client, RetriesReadUntilItSucceeds) {
   std::atomic<int> attempts = 0;
   std::string authorization;
   Script script;
@@ -385,7 +390,7 @@ TEST(Client, ReadsAreRepeatedUntilTheyAreAnswered) {
   EXPECT_EQ(authorization, "Bearer secret");
 }
 
-TEST(Client, AnotherClusterIsAnError) {
+TEST(Client, RejectsResponseFromDifferentCluster) {
   const auto script_of = [](const std::string& cluster) {
     Script script;
     script.get_account = [cluster](grpc::ServerContext&, const v1::GetAccountRequest&,
@@ -405,7 +410,7 @@ TEST(Client, AnotherClusterIsAnError) {
   EXPECT_EQ(answer.error().reason, "OTHER_CLUSTER");
 }
 
-// Of this many bytes, with a request_id of its own.
+// Returns a request that serializes to exactly `size_bytes`. It has a request id, so the client adds nothing.
 v1::SendMessageRequest request_of_size(std::size_t size_bytes) {
   v1::SendMessageRequest request = hello();
   request.set_request_id("01890a5d-ac96-774b-bcce-b302099a8057");
@@ -415,7 +420,7 @@ v1::SendMessageRequest request_of_size(std::size_t size_bytes) {
   return request;
 }
 
-TEST(Client, WhatNoNodeTakesIsNotSent) {
+TEST(Client, DoesNotSendOversizedRequest) {
   Sends sends(0, grpc::Status::OK);
   const ScriptedServer server(sends.script());
   Client client(options_for({server.address()}));
@@ -446,9 +451,9 @@ TEST(Client, WhatNoNodeTakesIsNotSent) {
   EXPECT_THAT(sends.ids(), SizeIs(1));
 }
 
-// gRPC says the same of a request that a server did not take and of an answer that a client does not take: so
-// it tells nothing of a write.
-TEST(Client, AnErrorOfGrpcAboutASizeIsUnknown) {
+// gRPC returns the same error for a request that is too large for the server and for a response that is too
+// large for the client. The error therefore does not show whether the write took effect.
+TEST(Client, GrpcSizeErrorHasUnknownOutcome) {
   Sends sends(
       100, {grpc::StatusCode::RESOURCE_EXHAUSTED, "Received message larger than max (5242880 vs. 4194304)"});
   const ScriptedServer server(sends.script());
@@ -456,7 +461,7 @@ TEST(Client, AnErrorOfGrpcAboutASizeIsUnknown) {
   EXPECT_TRUE(std::holds_alternative<Unknown>(client.send_message(hello())));
 }
 
-TEST(Client, LimitsAreToldAsTheServerToldThem) {
+TEST(Client, PassesErrorInfoFieldsToCaller) {
   Script script;
   script.mark_read = [](grpc::ServerContext&, const v1::MarkReadRequest&, v1::MarkReadResponse&) {
     v1::ErrorInfo info;

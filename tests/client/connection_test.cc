@@ -1,3 +1,4 @@
+// Tests the conversion of deadlines for gRPC, and that a Connection follows changes of its host's address.
 #include "client/connection.h"
 
 #include <grpcpp/server.h>
@@ -10,8 +11,8 @@
 namespace parley::client {
 namespace {
 
-// A deadline of the wall clock moves with it, by days.
-TEST(Connection, DeadlinesAreNotOfTheWallClock) {
+// A wall-clock deadline would move whenever the wall clock jumps, possibly by days.
+TEST(Connection, DeadlinesUseMonotonicClock) {
   constexpr std::chrono::hours kHour{1};
   const gpr_timespec deadline = to_grpc_deadline(std::chrono::steady_clock::now() + kHour);
   EXPECT_EQ(deadline.clock_type, GPR_CLOCK_MONOTONIC);
@@ -20,12 +21,12 @@ TEST(Connection, DeadlinesAreNotOfTheWallClock) {
   EXPECT_GT(left.tv_sec, std::chrono::seconds(kHour).count() / 2);
 }
 
-TEST(Connection, ADeadlineThatHasPassedStaysInThePast) {
+TEST(Connection, PastDeadlineStaysInThePast) {
   const gpr_timespec deadline = to_grpc_deadline(std::chrono::steady_clock::now() - std::chrono::seconds(5));
   EXPECT_LT(gpr_time_cmp(deadline, gpr_now(GPR_CLOCK_MONOTONIC)), 0);
 }
 
-TEST(Connection, AServerThatMovedIsFoundWhereItsNameLeadsNow) {
+TEST(Connection, ReconnectsWhenHostNameResolvesToNewAddress) {
   v1::ClusterService::Service service;
   int port = 0;
   grpc::ServerBuilder builder;
@@ -33,7 +34,8 @@ TEST(Connection, AServerThatMovedIsFoundWhereItsNameLeadsNow) {
   builder.RegisterService(&service);
   const auto server = builder.BuildAndStart();
   ASSERT_NE(server, nullptr);
-  const auto has_moved = std::make_shared<std::atomic<bool>>(false);  // the last look may outlive the test
+  // The flag is shared, because the last background lookup may outlive the test.
+  const auto has_moved = std::make_shared<std::atomic<bool>>(false);
   base::HostFinder hosts([has_moved](const std::string&) {
     return base::HostFinder::Addresses{*has_moved ? "127.0.0.2" : "127.0.0.1"};
   });
@@ -41,7 +43,7 @@ TEST(Connection, AServerThatMovedIsFoundWhereItsNameLeadsNow) {
   const auto in = [](std::chrono::milliseconds wait) { return std::chrono::steady_clock::now() + wait; };
   EXPECT_NE(connection.connect(in(std::chrono::seconds(1))), Connected::yes);
   *has_moved = true;
-  // As a probe asks, which waits for no connection.
+  // Use the stub without calling connect() first, as MajorityProbe does.
   grpc::StatusCode code = grpc::StatusCode::UNAVAILABLE;
   for (const auto end = in(std::chrono::minutes(1));
        code == grpc::StatusCode::UNAVAILABLE && std::chrono::steady_clock::now() < end;) {

@@ -1,4 +1,4 @@
-// When the other servers are asked whether they serve a watch better.
+// Tests when MajorityProbe schedules a probe, depending on the watched node's heartbeats.
 #include "client/majority_probe.h"
 
 #include <grpcpp/completion_queue.h>
@@ -18,12 +18,12 @@ namespace {
 using std::chrono::milliseconds;
 using Time = MajorityProbe::Time;
 
-// At the first of `servers` servers, none of which is asked.
+// A probe for a watch at the first of `servers` servers. No request is ever sent.
 class Probe {
  public:
   explicit Probe(std::size_t servers) : client_(options(servers)), probe_(client_.impl(), 0, queue_) {}
 
-  // When the next one is to be asked, by what its node says.
+  // Passes a heartbeat with these values to the probe, and returns when the next probe is due.
   [[nodiscard]] Time due(bool writable, std::optional<std::uint32_t> age_ms, Time now) {
     v1::Heartbeat heartbeat;
     heartbeat.set_writable(writable);
@@ -47,7 +47,7 @@ class Probe {
   MajorityProbe probe_;
 };
 
-TEST(MajorityProbe, ANodeThatTakesWritesAndKeepsUpIsNotCompared) {
+TEST(MajorityProbe, DoesNotProbeWhileNodeIsWritableAndUpToDate) {
   Probe probe(3);
   const auto now = std::chrono::steady_clock::now();
   for (const auto age_ms : {0U, 1'000U, 3'000U, 5'999U}) {
@@ -56,7 +56,7 @@ TEST(MajorityProbe, ANodeThatTakesWritesAndKeepsUpIsNotCompared) {
   EXPECT_EQ(probe.due(true, std::nullopt, now), Time::max()) << "one that says nothing of its age";
 }
 
-TEST(MajorityProbe, OneThatTakesWritesAndIsFarBehindIsComparedUntilItHasCaughtUp) {
+TEST(MajorityProbe, ProbesWhileWritableNodeIsFarBehind) {
   Probe probe(3);
   const auto now = std::chrono::steady_clock::now();
   EXPECT_EQ(probe.due(true, 6'000, now), now);
@@ -64,14 +64,14 @@ TEST(MajorityProbe, OneThatTakesWritesAndIsFarBehindIsComparedUntilItHasCaughtUp
   EXPECT_EQ(probe.due(true, 7'000, now), now);
 }
 
-TEST(MajorityProbe, OneThatTakesNoWritesIsGivenTheTimeOfAnElection) {
+TEST(MajorityProbe, AllowsTimeForElectionBeforeProbing) {
   const auto now = std::chrono::steady_clock::now();
   EXPECT_EQ(Probe(3).due(false, 1'000, now), now + milliseconds(2'000));
   EXPECT_EQ(Probe(3).due(false, 5'000, now), now);
   EXPECT_EQ(Probe(3).due(false, std::nullopt, now), now);
 }
 
-TEST(MajorityProbe, TheOnlyServerIsComparedWithNobody) {
+TEST(MajorityProbe, NeverProbesWithSingleServer) {
   Probe probe(1);
   const auto now = std::chrono::steady_clock::now();
   EXPECT_EQ(probe.due(true, 7'000, now), Time::max());

@@ -1,3 +1,4 @@
+// Tests that RequestIdGenerator corrects for a wrong local clock.
 #include "client/request_ids.h"
 
 #include <gtest/gtest.h>
@@ -7,7 +8,7 @@
 namespace parley::client {
 namespace {
 
-TEST(RequestIds, ByTheServersTimeOnceItIsKnown) {
+TEST(RequestIdGenerator, UsesServerTimeOnceKnown) {
   std::int64_t now = 1'000'000;
   RequestIds ids([&now] { return now; });
   EXPECT_EQ(base::parse_request_id(ids.make())->unix_ms(), 1'000'000);

@@ -25,8 +25,8 @@ grpc::Status answer(const Handler<Request, Response>& handler, grpc::ServerConte
   return handler(*context, *request, *response);
 }
 
-// One method of the API: its name there, and in the script.
-// NOLINTBEGIN(bugprone-macro-parentheses): types and names cannot stand in parentheses
+// Implements the API method `Method` by calling the script's handler `method`.
+// NOLINTBEGIN(bugprone-macro-parentheses): the arguments are types and names, which cannot be parenthesized
 #define PARLEY_SCRIPTED(Method, method)                                                 \
   grpc::Status Method(grpc::ServerContext* context, const v1::Method##Request* request, \
                       v1::Method##Response* response) override {                        \
@@ -107,7 +107,7 @@ ScriptedServer::ScriptedServer(Script script, std::uint16_t port)
 }
 
 ScriptedServer::~ScriptedServer() {
-  // At once: what is under way is broken off, as when a process is killed.
+  // Abort the calls in progress at once, as if the process had been killed.
   server_->Shutdown(std::chrono::system_clock::now());
 }
 

@@ -1,5 +1,5 @@
-// ScriptedServer: a gRPC server that answers what a test tells it to: an answer, an error, silence.
-// Owned by: a test. Handlers run on gRPC's threads.
+// ScriptedServer is a fake node for client tests: a real gRPC server on loopback, whose methods run handlers
+// that the test supplies. A handler can respond, return an error or hang. Handlers run on gRPC's threads.
 #pragma once
 
 #include <grpcpp/server.h>
@@ -17,7 +17,7 @@ namespace parley::testing {
 template <class Request, class Response>
 using Handler = std::function<grpc::Status(grpc::ServerContext&, const Request&, Response&)>;
 
-// A method without a handler answers UNIMPLEMENTED.
+// The handler of each method. A method without a handler returns UNIMPLEMENTED.
 struct Script {
   Handler<v1::CreateAccountRequest, v1::CreateAccountResponse> create_account;
   Handler<v1::LogInRequest, v1::LogInResponse> log_in;
@@ -37,7 +37,7 @@ struct Script {
 
 class ScriptedServer {
  public:
-  // Port 0: one that is free.
+  // Port 0 picks a free port.
   explicit ScriptedServer(Script script, std::uint16_t port = 0);
   ~ScriptedServer();
   ScriptedServer(const ScriptedServer&) = delete;
@@ -52,14 +52,14 @@ class ScriptedServer {
   std::unique_ptr<grpc::Server> server_;
 };
 
-// An error as a node of Parley gives it: with ErrorInfo.
+// These build an error status that carries an ErrorInfo, like the errors of a real node.
 [[nodiscard]] grpc::Status error_status(grpc::StatusCode code, const std::string& message,
                                         const v1::ErrorInfo& info);
 [[nodiscard]] grpc::Status refused_status(grpc::StatusCode code, const std::string& message,
                                           std::uint64_t position = 0);
 [[nodiscard]] grpc::Status unknown_status(grpc::StatusCode code, const std::string& message);
 
-// A loopback port that nobody listens on (at the moment).
+// Returns a loopback address on which nothing is listening at the moment. The port is not reserved.
 [[nodiscard]] base::Address dead_address();
 
 }  // namespace parley::testing

@@ -1,3 +1,4 @@
+// Tests the order in which ServerList picks servers, and how it skips those that failed.
 #include "client/server_list.h"
 
 #include <gmock/gmock.h>
@@ -21,12 +22,12 @@ std::vector<std::size_t> picks(ServerList& servers, ServerList::Time now, int co
   return result;
 }
 
-TEST(ServerList, SpreadsInTurn) {
+TEST(ServerList, PicksServersRoundRobin) {
   ServerList servers(3, 4, kSkip);
   EXPECT_THAT(picks(servers, {}, 6), ElementsAre(1, 2, 0, 1, 2, 0));
 }
 
-TEST(ServerList, SkipsOneThatFailedForAWhileThenTwiceAsLong) {
+TEST(ServerList, SkipsFailedServerWithExponentialBackoff) {
   ServerList servers(3, 0, kSkip);
   ServerList::Time now{std::chrono::hours(1)};
   servers.failed(1, now);
@@ -39,7 +40,7 @@ TEST(ServerList, SkipsOneThatFailedForAWhileThenTwiceAsLong) {
   EXPECT_THAT(picks(servers, now, 3), ElementsAre(1, 2, 0));
 }
 
-TEST(ServerList, WhenAllFailedTheOneThatMayBeBackFirst) {
+TEST(ServerList, PicksEarliestToRecoverWhenAllHaveFailed) {
   ServerList servers(2, 0, kSkip);
   const ServerList::Time now{std::chrono::hours(1)};
   servers.failed(0, now);
@@ -49,7 +50,7 @@ TEST(ServerList, WhenAllFailedTheOneThatMayBeBackFirst) {
   EXPECT_EQ(servers.pick(now, 0), 1U);
 }
 
-TEST(ServerList, AvoidedOnlyWhereThereIsAnother) {
+TEST(ServerList, AvoidsServerOnlyIfAnotherIsHealthy) {
   ServerList one(1, 0, kSkip);
   EXPECT_EQ(one.pick({}, 0), 0U);
   ServerList two(2, 0, kSkip);

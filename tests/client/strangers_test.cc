@@ -1,4 +1,5 @@
-// A list of servers in which some are no use: a port that takes no clients' calls, a node of another cluster.
+// Tests calls and watches whose server list includes foreign servers: ports that are not client ports, and
+// nodes of another cluster.
 #include "client/strangers.h"
 
 #include <gmock/gmock.h>
@@ -35,7 +36,7 @@ using testing::Script;
 using testing::ScriptedServer;
 using ::testing::SizeIs;
 
-// Speaks gRPC, and has none of the methods that the tests call, as a peer port.
+// A gRPC server that, like a peer port, has none of the methods that the tests call.
 class PeerPort {
  public:
   PeerPort() {
@@ -57,7 +58,7 @@ class PeerPort {
   std::unique_ptr<grpc::Server> server_;
 };
 
-// Answers everything in the same way, and remembers the request ids that it was sent.
+// A fake node that returns the same status for every call. It records the request ids of the sends.
 class SameAnswer {
  public:
   explicit SameAnswer(grpc::Status status) : status_(std::move(status)) {}
@@ -109,13 +110,14 @@ grpc::Status of_another_cluster() {
                                "The token is not one of this cluster; log in again.", info);
 }
 
-// The first server is asked first, and every call asks anew.
+// Returns options with which the first attempt goes to the first server, and failed servers are never
+// skipped.
 ClientOptions options_of_list(std::vector<base::Address> servers) {
   ClientOptions options;
   options.servers = std::move(servers);
   options.token = "of-our-cluster";
-  options.timeout = seconds(600);  // longer than a test may take
-  // Attempts are counted: a slow machine makes no further ones.
+  options.timeout = seconds(600);  // Longer than a test may run.
+  // Tests count attempts, so use long timeouts that a slow machine cannot exceed.
   options.connect_timeout = options.attempt_timeout = options.keepalive_interval = seconds(20);
   options.first_server = 0;
   options.skip = {.first = milliseconds(0), .most = milliseconds(0)};
@@ -129,14 +131,14 @@ v1::SendMessageRequest note_to_bob() {
   return request;
 }
 
-// The error of a write that is known not to have happened.
+// Expects `outcome` to be Refused, and returns its error.
 base::Error error_of_refused(const WriteOutcome<v1::SendMessageResponse>& outcome) {
   const auto* const refused = std::get_if<Refused>(&outcome);
   EXPECT_NE(refused, nullptr) << "index " << outcome.index();
   return refused == nullptr ? base::Error{} : refused->error;
 }
 
-// Ends a call once so many attempts have failed.
+// Cancels a call once the given number of attempts have failed.
 class StopAfter {
  public:
   explicit StopAfter(int attempts) : attempts_(attempts) {}
@@ -153,7 +155,7 @@ class StopAfter {
   std::stop_source stop_;
 };
 
-TEST(Strangers, APeerPortIsLeftForANodeWithTheSameRequestId) {
+TEST(ForeignServers, FailsOverFromPeerPortWithSameRequestId) {
   SameAnswer node(grpc::Status::OK);
   const PeerPort peer;
   const ScriptedServer server(node.script());
@@ -172,7 +174,7 @@ TEST(Strangers, APeerPortIsLeftForANodeWithTheSameRequestId) {
   EXPECT_THAT(node.ids(), AllOf(SizeIs(4), Each("01890a5d-ac96-774c-bcce-b302099a8057")));
 }
 
-TEST(Strangers, PeerPortsAloneAreNamedAndNothingHappened) {
+TEST(ForeignServers, RefusesCallIfAllServersArePeerPorts) {
   const PeerPort first;
   const PeerPort second;
   Client client(options_of_list({first.address(), second.address()}));
@@ -185,7 +187,7 @@ TEST(Strangers, PeerPortsAloneAreNamedAndNothingHappened) {
   EXPECT_EQ(answer.error().reason, kNoClientPort);
 }
 
-TEST(Strangers, APeerPortNeverTurnsUnknownIntoRefused) {
+TEST(ForeignServers, PeerPortNeverTurnsUnknownIntoRefused) {
   SameAnswer lost({grpc::StatusCode::UNAVAILABLE, "the reply was lost"});
   const ScriptedServer server(lost.script());
   const PeerPort peer;
@@ -198,8 +200,9 @@ TEST(Strangers, APeerPortNeverTurnsUnknownIntoRefused) {
   EXPECT_THAT(lost.ids(), ElementsAre(unknown->request_id));
 }
 
-// gRPC on this side says UNIMPLEMENTED of it, too; but the node has done what it was asked.
-TEST(Strangers, AnAnswerThatCannotBeReadIsNoPeerPort) {
+// The client's gRPC library reports an unparsable response as UNIMPLEMENTED, the same code that a peer port
+// returns. But here the node has executed the write.
+TEST(ForeignServers, UnparsableResponseIsNotMistakenForPeerPort) {
   Script script;
   script.send_message = [](grpc::ServerContext&, const v1::SendMessageRequest&,
                            v1::SendMessageResponse& response) {
@@ -211,7 +214,7 @@ TEST(Strangers, AnAnswerThatCannotBeReadIsNoPeerPort) {
   EXPECT_TRUE(std::holds_alternative<Unknown>(client.send_message(note_to_bob())));
 }
 
-TEST(Strangers, AMethodThatANodeDoesNotOfferIsItsFinalWord) {
+TEST(ForeignServers, UnimplementedErrorFromNodeIsFinal) {
   SameAnswer first(refused_status(grpc::StatusCode::UNIMPLEMENTED, ""));
   SameAnswer second(grpc::Status::OK);
   const ScriptedServer here(first.script());
@@ -221,7 +224,7 @@ TEST(Strangers, AMethodThatANodeDoesNotOfferIsItsFinalWord) {
   EXPECT_THAT(second.ids(), SizeIs(0));
 }
 
-TEST(Strangers, ANodeOfAnotherClusterIsLeftForOneOfOurs) {
+TEST(ForeignServers, FailsOverFromNodeOfAnotherCluster) {
   SameAnswer other(of_another_cluster());
   SameAnswer ours(grpc::Status::OK);
   const ScriptedServer first(other.script());
@@ -235,7 +238,7 @@ TEST(Strangers, ANodeOfAnotherClusterIsLeftForOneOfOurs) {
   EXPECT_EQ(other.reads(), 4);
 }
 
-TEST(Strangers, WhatAllOfThemSayIsTheAnswerAndANodesWordsCountMore) {
+TEST(ForeignServers, PrefersNodeErrorToPeerPortErrorIfAllAreForeign) {
   SameAnswer other(of_another_cluster());
   const ScriptedServer first(other.script());
   const ScriptedServer second(other.script());
@@ -252,8 +255,8 @@ TEST(Strangers, WhatAllOfThemSayIsTheAnswerAndANodesWordsCountMore) {
   EXPECT_EQ(other.reads(), 2);
 }
 
-// Ours may come back, so it is not said that the token is none.
-TEST(Strangers, WhereOurNodeIsDeadThatIsToldFirst) {
+// The dead node may belong to the client's cluster and come back, so the error must not be TOKEN_MALFORMED.
+TEST(ForeignServers, ReportsNoConnectionIfOnlyOwnNodeIsDead) {
   SameAnswer other(of_another_cluster());
   const ScriptedServer first(other.script());
   const base::Address dead = dead_address();
@@ -268,7 +271,7 @@ TEST(Strangers, WhereOurNodeIsDeadThatIsToldFirst) {
   EXPECT_THAT(error.message, HasSubstr(base::to_string(peer.address()) + " does not take clients' calls"));
 }
 
-TEST(Strangers, WhatOurOwnNodeSaysIsToldWhicheverIsAskedLast) {
+TEST(ForeignServers, ReportsOwnNodeErrorWhicheverServerWasTriedLast) {
   SameAnswer other(of_another_cluster());
   SameAnswer ours(refused_status(grpc::StatusCode::RESOURCE_EXHAUSTED, "too much to do"));
   const ScriptedServer first(other.script());
@@ -287,7 +290,7 @@ TEST(Strangers, WhatOurOwnNodeSaysIsToldWhicheverIsAskedLast) {
   }
 }
 
-// Its last words, and where it was connected.
+// Records a watch's connections and errors as lines of text.
 class WatchedWords final : public WatchHandler {
  public:
   void on_connected(const std::string& server, std::uint64_t) override { say("connected " + server); }
@@ -315,7 +318,7 @@ class WatchedWords final : public WatchHandler {
   std::vector<std::string> words_;
 };
 
-TEST(Strangers, AWatchLeavesThemForANodeOfOurs) {
+TEST(ForeignServers, WatchFailsOverToNodeOfOwnCluster) {
   SameAnswer other(of_another_cluster());
   SameAnswer ours(grpc::Status::OK);
   const PeerPort peer;
@@ -329,7 +332,7 @@ TEST(Strangers, AWatchLeavesThemForANodeOfOurs) {
               ElementsAre("trouble NO_CLIENT_PORT", "trouble TOKEN_MALFORMED", connected));
 }
 
-TEST(Strangers, AWatchEndsWhereTheyAreAll) {
+TEST(ForeignServers, WatchEndsIfAllServersAreForeign) {
   SameAnswer other(of_another_cluster());
   const PeerPort peer;
   const ScriptedServer first(other.script());

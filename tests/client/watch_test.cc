@@ -1,4 +1,5 @@
-// Watch against scripted servers: each event once, in order, whatever the streams do.
+// Tests against scripted servers that Watch delivers each event once and in order, whether streams fail, go
+// silent or are served by a node that is cut off.
 #include "client/watch.h"
 
 #include <gmock/gmock.h>
@@ -34,14 +35,14 @@ v1::WatchResponse heartbeat(std::uint64_t position, const std::string& cluster =
   response.mutable_heartbeat()->set_writable(true);
   return response;
 }
-// Of a node that has not heard from a majority for five seconds.
+// Returns the heartbeat of a node that has not heard from a majority for five seconds.
 v1::WatchResponse cut_off_heartbeat(std::uint64_t position) {
   v1::WatchResponse response = heartbeat(position);
   response.mutable_heartbeat()->mutable_as_of()->set_age_ms(5'000);
   response.mutable_heartbeat()->set_writable(false);
   return response;
 }
-// Of a node that takes writes and has not heard of them for seven seconds.
+// Returns the heartbeat of a node that accepts writes, but whose data is seven seconds old.
 v1::WatchResponse behind_heartbeat(std::uint64_t position) {
   v1::WatchResponse response = heartbeat(position);
   response.mutable_heartbeat()->mutable_as_of()->set_age_ms(7'000);
@@ -54,7 +55,7 @@ v1::WatchResponse message(std::uint64_t position) {
   return response;
 }
 
-// Writes down what happens, and lets the test wait for it.
+// Records the handler's calls as lines of text.
 class Recorder final : public WatchHandler {
  public:
   void on_connected(const std::string&, std::uint64_t position) override {
@@ -71,7 +72,7 @@ class Recorder final : public WatchHandler {
   }
   void on_end(const base::Error& error) override { add("end " + base::to_string(error.code)); }
 
-  // What there is once `last` has come.
+  // Waits until `last` is the latest line, and returns all lines.
   std::vector<std::string> wait_for(const std::string& last) {
     std::unique_lock lock(mutex_);
     EXPECT_TRUE(changed_.wait_for(lock, seconds(30), [&] {
@@ -91,7 +92,8 @@ class Recorder final : public WatchHandler {
   std::vector<std::string> lines_;
 };
 
-// A node that follows a script of streams; the last one stays open.
+// A fake Watch method that serves its n-th stream with the n-th function. The last stream stays open unless
+// its function returns an error.
 class Streams {
  public:
   using Play = std::function<grpc::Status(const v1::WatchRequest&, Writer&)>;
@@ -128,7 +130,7 @@ class Streams {
   std::vector<v1::WatchRequest> requests_;
 };
 
-// What a node says of itself when it is asked.
+// A fake GetStatus method, which responds to the MajorityProbe and counts the requests.
 class Statuses {
  public:
   explicit Statuses(bool writable, std::string cluster = "c1")
@@ -148,9 +150,9 @@ class Statuses {
     };
   }
   void set_writable() { is_writable_ = true; }
-  // As long as it takes writes.
+  // Sets the age that is reported while the node is writable.
   void set_age_ms(std::uint32_t age_ms) { age_ms_ = age_ms; }
-  // Called before each answer.
+  // Sets a function to call before each response.
   void on_asked(std::function<void()> action) { action_ = std::move(action); }
   [[nodiscard]] int asked() const { return asked_; }
 
@@ -166,11 +168,11 @@ Client make_client(const std::vector<base::Address>& servers) {
   ClientOptions options;
   options.servers = servers;
   options.first_server = 0;
-  options.connect_timeout = options.keepalive_interval = seconds(60);  // a slow machine is no trouble
+  options.connect_timeout = options.keepalive_interval = seconds(60);  // Tolerate a slow machine.
   return Client(std::move(options));
 }
 
-TEST(Watch, GoesOnAtAnotherNodeWithItsLastPosition) {
+TEST(Watch, ResumesAtAnotherNodeFromLastPosition) {
   Streams here({[](const v1::WatchRequest&, Writer& writer) {
     writer.Write(heartbeat(10));
     writer.Write(message(11));
@@ -179,7 +181,7 @@ TEST(Watch, GoesOnAtAnotherNodeWithItsLastPosition) {
   }});
   Streams there({[](const v1::WatchRequest&, Writer& writer) {
     writer.Write(heartbeat(13));
-    writer.Write(message(13));  // a repeat
+    writer.Write(message(13));  // A duplicate.
     writer.Write(message(15));
     return grpc::Status::OK;
   }});
@@ -195,7 +197,7 @@ TEST(Watch, GoesOnAtAnotherNodeWithItsLastPosition) {
   EXPECT_EQ(there.requests()[0].cluster_id(), "c1");
 }
 
-TEST(Watch, HeartbeatsMoveThePosition) {
+TEST(Watch, HeartbeatsAdvanceResumePosition) {
   Streams streams({[](const v1::WatchRequest&, Writer& writer) {
                      writer.Write(heartbeat(10));
                      writer.Write(heartbeat(40));
@@ -214,7 +216,7 @@ TEST(Watch, HeartbeatsMoveThePosition) {
   EXPECT_EQ(streams.requests()[1].after_position(), 40U);
 }
 
-TEST(Watch, ResyncIsToldOnceTheNextStreamHasBegun) {
+TEST(Watch, ReportsResyncOnceNextStreamHasStarted) {
   Streams streams({[](const v1::WatchRequest&, Writer& writer) {
                      v1::WatchResponse response;
                      response.mutable_resync()->set_oldest_position(500);
@@ -234,7 +236,7 @@ TEST(Watch, ResyncIsToldOnceTheNextStreamHasBegun) {
   EXPECT_FALSE(streams.requests()[1].has_after_position());
 }
 
-TEST(Watch, ASilentNodeIsLeft) {
+TEST(Watch, LeavesSilentNode) {
   Streams silent({[](const v1::WatchRequest&, Writer& writer) {
     writer.Write(heartbeat(1));
     return grpc::Status::OK;
@@ -252,7 +254,7 @@ TEST(Watch, ASilentNodeIsLeft) {
   EXPECT_THAT(recorder.wait_for("event 2"), ElementsAre("connected 1", "trouble", "connected 1", "event 2"));
 }
 
-TEST(Watch, MovesWhenItIsTold) {
+TEST(Watch, SwitchesNodeOnRequest) {
   Streams here({[](const v1::WatchRequest&, Writer& writer) {
     writer.Write(heartbeat(1));
     return grpc::Status::OK;
@@ -272,10 +274,11 @@ TEST(Watch, MovesWhenItIsTold) {
   recorder.wait_for("event 2");
 }
 
-// For nodes that say nothing while the others are asked.
+// Returns a long silence limit, because the scripted node sends no heartbeats while the other nodes are
+// probed.
 WatchStart patient() { return {.silence_limit = seconds(60)}; }
 
-TEST(Watch, ANodeThatIsCutOffIsLeftForOneThatTakesWrites) {
+TEST(Watch, LeavesCutOffNodeForWritableNode) {
   Streams here({[](const v1::WatchRequest&, Writer& writer) {
     writer.Write(heartbeat(10));
     writer.Write(message(11));
@@ -285,13 +288,15 @@ TEST(Watch, ANodeThatIsCutOffIsLeftForOneThatTakesWrites) {
   Streams nowhere({});
   Streams there({[](const v1::WatchRequest&, Writer& writer) {
     writer.Write(heartbeat(11));
-    writer.Write(message(11));  // a repeat
+    writer.Write(message(11));  // A duplicate.
     writer.Write(message(12));
     return grpc::Status::OK;
   }});
   Statuses cut_off_too(false);
   Statuses other_cluster(true, "c2");
-  Statuses well(false);  // until the others have answered: which one is asked first is chance
+  // Servers are probed from a random start, so this one becomes writable only after the other two were
+  // probed.
+  Statuses well(false);
   well.on_asked([&] {
     if (cut_off_too.asked() > 0 && other_cluster.asked() > 0) {
       well.set_writable();
@@ -317,15 +322,15 @@ TEST(Watch, ANodeThatIsCutOffIsLeftForOneThatTakesWrites) {
   EXPECT_GE(other_cluster.asked(), 1);
 }
 
-// The node that serves says `trouble`; the other one is no better until `mend`: until then the watch stays,
-// and asks.
+// The watched node sends `bad_heartbeat`, and the other node is no better until `recover` is called. Checks
+// that the watch stays and keeps probing until then, and moves afterwards.
 void stays_until(Statuses& other, v1::WatchResponse (*trouble)(std::uint64_t),
                  const std::function<void()>& mend) {
   Streams here({[&other, trouble](const v1::WatchRequest&, Writer& writer) {
     writer.Write(trouble(10));
     EXPECT_TRUE(testing::wait_until([&] { return other.asked() >= 3; }));
     writer.Write(trouble(10));
-    writer.Write(message(11));  // still its own stream
+    writer.Write(message(11));  // The watch must still be on this stream.
     return grpc::Status::OK;
   }});
   Streams there({[](const v1::WatchRequest&, Writer& writer) {
@@ -345,12 +350,12 @@ void stays_until(Statuses& other, v1::WatchResponse (*trouble)(std::uint64_t),
               ElementsAre("connected 10", "event 11", "cut off", "connected 12"));
 }
 
-TEST(Watch, WhereNobodyHasAMajorityItStaysAndGoesOnAsking) {
+TEST(Watch, StaysAndKeepsProbingWhileNoNodeHasMajority) {
   Statuses other(false);
   stays_until(other, cut_off_heartbeat, [&other] { other.set_writable(); });
 }
 
-TEST(Watch, ANodeThatTakesWritesAndIsFarBehindIsLeft) {
+TEST(Watch, LeavesWritableNodeThatIsFarBehind) {
   Streams here({[](const v1::WatchRequest&, Writer& writer) {
     writer.Write(heartbeat(10));
     writer.Write(message(11));
@@ -375,14 +380,14 @@ TEST(Watch, ANodeThatTakesWritesAndIsFarBehindIsLeft) {
   EXPECT_EQ(there.requests()[0].after_position(), 11U);
 }
 
-// Or watches would go round between nodes that all have too much to do.
-TEST(Watch, WhereTheOthersAreBehindTooItStays) {
+// Otherwise watches would circle between nodes that are all overloaded.
+TEST(Watch, StaysWhileOtherNodesAreBehindToo) {
   Statuses other(true);
   other.set_age_ms(4'000);
   stays_until(other, behind_heartbeat, [&other] { other.set_age_ms(20); });
 }
 
-TEST(Watch, EndsWithItsSession) {
+TEST(Watch, EndsWhenSessionEnds) {
   Streams streams({[](const v1::WatchRequest&, Writer& writer) {
     writer.Write(heartbeat(1));
     return refused_status(grpc::StatusCode::UNAUTHENTICATED, "logged out");

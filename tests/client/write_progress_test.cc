@@ -1,4 +1,5 @@
-// docs/protocol.md, rule 6, and docs/testing.md, J22, as a table of answers.
+// Tests WriteOutcomeTracker with sequences of errors. It covers rule 6 of docs/protocol.md and scenario J22
+// of tests/scenarios.md.
 #include "client/write_progress.h"
 
 #include <gtest/gtest.h>
@@ -14,7 +15,7 @@ namespace {
 
 using base::Code;
 
-// Of a request_id that the client has just made, by its own clock.
+// The time in a request id that the client has just generated from its own clock.
 constexpr std::int64_t kMade_ms = 1'700'000'000'000;
 constexpr std::int64_t kDayAfter_ms = kMade_ms + base::kResultLifetime_ms;
 
@@ -45,29 +46,29 @@ AttemptError forgotten(std::int64_t server_time_unix_ms) {
   return attempt;
 }
 
-TEST(WriteProgress, ARefusalIsFinal) {
+TEST(WriteOutcomeTracker, StopsAtNonRetryableRefusal) {
   WriteProgress write(false, kMade_ms);
   EXPECT_EQ(write.on_error(refused(Code::not_found)), Next::stop);
   EXPECT_FALSE(write.is_unknown());
   EXPECT_EQ(write.error().code, Code::not_found);
 }
 
-TEST(WriteProgress, AnIdOfAnotherRequestSettlesIt) {
+TEST(WriteOutcomeTracker, ReusedRequestIdResolvesUnknownOutcome) {
   WriteProgress write(true, std::nullopt);
   EXPECT_EQ(write.on_error(lost_reply()), Next::again);
   EXPECT_EQ(write.on_id_of_another(refused(Code::invalid_argument).error), Next::stop);
   EXPECT_FALSE(write.is_unknown());
 }
 
-TEST(WriteProgress, NothingWasSentNothingHappened) {
+TEST(WriteOutcomeTracker, RetriesUnsentOrRefusedAttemptWithoutBecomingUnknown) {
   WriteProgress write(false, kMade_ms);
   EXPECT_EQ(write.on_error(no_connection()), Next::again);
   EXPECT_EQ(write.on_error(refused(Code::unavailable)), Next::again);
   EXPECT_FALSE(write.is_unknown());
 }
 
-// Whoever is no node of the cluster did nothing, and says nothing of an earlier attempt.
-TEST(WriteProgress, AStrangerIsLeftAndChangesNoOutcome) {
+// A foreign server did not execute the write, and its error reveals nothing about earlier attempts.
+TEST(WriteOutcomeTracker, ForeignServerCausesRetryAndKeepsOutcome) {
   AttemptError stranger = refused(Code::unauthenticated);
   stranger.is_stranger = true;
   WriteProgress write(false, kMade_ms);
@@ -76,21 +77,21 @@ TEST(WriteProgress, AStrangerIsLeftAndChangesNoOutcome) {
   EXPECT_EQ(write.on_error(lost_reply()), Next::again);
   EXPECT_EQ(write.on_error(stranger), Next::again);
   EXPECT_TRUE(write.is_unknown());
-  stranger.is_stranger = false;  // no other server is left
+  stranger.is_stranger = false;  // RetryState clears the flag once all servers are foreign.
   WriteProgress last(false, kMade_ms);
   EXPECT_EQ(last.on_error(stranger), Next::stop);
   EXPECT_FALSE(last.is_unknown());
 }
 
-TEST(WriteProgress, AnErrorWithoutErrorInfoIsUnknown) {
+TEST(WriteOutcomeTracker, ErrorWithoutErrorInfoIsUnknown) {
   WriteProgress write(false, kMade_ms);
   EXPECT_EQ(write.on_error(lost_reply()), Next::again);
   EXPECT_TRUE(write.is_unknown());
   EXPECT_EQ(write.error().outcome, base::Outcome::unknown);
 }
 
-// docs/testing.md, J22: first attempt committed, reply lost, retry refused for overload.
-TEST(WriteProgress, J22_ALaterRefusalWithoutPositionNeverTurnsUnknownIntoRefused) {
+// Scenario J22: the first attempt commits, its reply is lost, and the retry is refused because of overload.
+TEST(WriteOutcomeTracker, J22_LaterRefusalWithoutPositionNeverTurnsUnknownIntoRefused) {
   WriteProgress write(false, kMade_ms);
   EXPECT_EQ(write.on_error(lost_reply()), Next::again);
   for (const Code code :
@@ -103,7 +104,7 @@ TEST(WriteProgress, J22_ALaterRefusalWithoutPositionNeverTurnsUnknownIntoRefused
   EXPECT_TRUE(write.is_unknown());
 }
 
-TEST(WriteProgress, ARefusalWithPositionIsFinalEvenAfterUnknown) {
+TEST(WriteOutcomeTracker, RefusalWithPositionIsFinalEvenAfterUnknown) {
   WriteProgress write(false, kMade_ms);
   EXPECT_EQ(write.on_error(lost_reply()), Next::again);
   EXPECT_EQ(write.on_error(refused(Code::not_found, 17)), Next::stop);
@@ -111,13 +112,13 @@ TEST(WriteProgress, ARefusalWithPositionIsFinalEvenAfterUnknown) {
   EXPECT_EQ(write.error().outcome, base::Outcome::refused);
 }
 
-TEST(WriteProgress, J22_UnknownFromAnEarlierCallStays) {
+TEST(WriteOutcomeTracker, J22_UnknownFromEarlierCallStaysUnknown) {
   WriteProgress write(true, std::nullopt);
   EXPECT_EQ(write.on_error(refused(Code::invalid_argument)), Next::again);
   EXPECT_TRUE(write.is_unknown());
 }
 
-TEST(WriteProgress, AnotherIdOnlyWhileRefused) {
+TEST(WriteOutcomeTracker, ReplacesOwnRequestIdOnceAndOnlyWhileRefused) {
   WriteProgress fresh(false, kMade_ms);
   EXPECT_EQ(fresh.on_error(clock_is_off()), Next::again_with_new_id);
   EXPECT_EQ(fresh.on_error(clock_is_off()), Next::stop) << "once: the server's own time must be good";
@@ -132,7 +133,7 @@ TEST(WriteProgress, AnotherIdOnlyWhileRefused) {
   EXPECT_EQ(callers_own_id.on_error(clock_is_off()), Next::stop);
 }
 
-TEST(WriteProgress, AnIdThatWasTooOldWhenItWasMadeIsMadeAgainOnce) {
+TEST(WriteOutcomeTracker, ReplacesRequestIdThatWasTooOldWhenGenerated) {
   WriteProgress write(false, kMade_ms);
   EXPECT_EQ(write.on_error(forgotten(kDayAfter_ms + 1)), Next::again_with_new_id);
   EXPECT_FALSE(write.is_unknown());
@@ -148,7 +149,7 @@ TEST(WriteProgress, AnIdThatWasTooOldWhenItWasMadeIsMadeAgainOnce) {
   EXPECT_TRUE(after_refusals.is_unknown());
 }
 
-TEST(WriteProgress, ForgottenIsUnknown) {
+TEST(WriteOutcomeTracker, ForgottenIdIsUnknownIfWriteMayHaveBeenExecuted) {
   WriteProgress after_unknown(false, kMade_ms);
   EXPECT_EQ(after_unknown.on_error(lost_reply()), Next::again);
   EXPECT_EQ(after_unknown.on_error(forgotten(kDayAfter_ms + 1)), Next::stop);

@@ -1,5 +1,6 @@
-// The parsers of foreign bytes under libFuzzer; PARLEY_PARSER names one. None may crash, hang or leak, and
-// what is encoded again has to be decoded again.
+// libFuzzer targets for the parsers of untrusted input. The environment variable PARLEY_PARSER selects one.
+// No parser may crash, hang or leak. Where there is an encoder too, encoding a parsed value and parsing it
+// again must give the same value.
 #include <google/protobuf/stubs/logging.h>
 
 #include <sys/socket.h>
@@ -47,7 +48,7 @@ std::string as_file(std::string_view bytes) {
   return "input";
 }
 
-// Takes it off the front.
+// Removes the first line from `bytes` and returns it.
 std::string first_line(std::string_view& bytes) {
   std::string line(bytes.substr(0, bytes.find('\n')));
   bytes.remove_prefix(std::min(bytes.size(), line.size() + 1));
@@ -69,7 +70,7 @@ void read_call(gateway::Request request) {
   }
 }
 
-// Its body stands in for a file's name and type.
+// Parses a download request. The request's body doubles as the name and the media type of the file.
 void read_download(const gateway::Request& request) {
   const auto asked = gateway::file_asked(request);
   base::ensure(!service::open_ticket(asked.ticket, asked.id, {}, 0), "no ticket is made up");
@@ -102,7 +103,7 @@ void http(std::string_view bytes) {
   }
 }
 
-// Path, type and body, with a line break between them.
+// The input holds the path on its first line, the content type on its second, and then the body.
 void connect(std::string_view bytes) {
   read_call({.verb = gateway::Verb::post,
              .path = first_line(bytes),
@@ -113,10 +114,11 @@ void connect(std::string_view bytes) {
              .version = gateway::HttpVersion::http_2});
 }
 
-// What a connection has around it. Requests are sent back.
+// Provides everything that a connection needs to run. It responds to each request with the request's body.
 class Echo final : public gateway::RequestHandler, public gateway::PeerWire::Owner {
  public:
-  // The first half of the bytes has come already, the rest comes over the socket.
+  // Passes the first half of `bytes` to a new connection as data that was already read, and sends the second
+  // half over its socket.
   void hear(std::string_view bytes, const auto& make_connection) {
     std::array<int, 2> ends{};
     base::ensure(::socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK, 0, ends.data()) == 0,
@@ -154,7 +156,7 @@ class Echo final : public gateway::RequestHandler, public gateway::PeerWire::Own
                                .scratch = scratch,
                                .gone = [](std::uint64_t) {},
                                .answers = std::make_shared<service::AnswerBudget>(1'000'000)};
-  gateway::Loop loop;  // what waits in it goes before its home
+  gateway::Loop loop;  // Declared last, so that its queued tasks are destroyed before `context`.
 };
 
 void http2(std::string_view bytes) {
@@ -179,7 +181,8 @@ void peer_frame(std::string_view bytes) {
   }
 }
 
-// Also the bodies by themselves: no mutation gets past a checksum.
+// Parses the input as a log segment, and also directly as each kind of record body. A mutated record fails
+// its checksum, so the segment parser alone would never reach the body decoders.
 void log_record(std::string_view bytes) {
   if (const auto header = wal::decode_segment_header(bytes.substr(0, wal::kSegmentHeaderBytes))) {
     for (std::uint64_t at = wal::kSegmentHeaderBytes;
@@ -231,14 +234,14 @@ void page_token(std::string_view bytes) {
   base::ensure(chat::open_page_token({}, chat::make_page_token({}, cursor)) == cursor, "a cursor comes back");
 }
 
-// The pattern, and a name in the next line.
+// The input holds the pattern on its first line, followed by the name to match.
 void glob(std::string_view bytes) {
   if (const auto pattern = chat::Glob::parse(first_line(bytes)); pattern && pattern->matches(bytes)) {
     base::ensure(bytes.starts_with(pattern->prefix()), "every match has the prefix");
   }
 }
 
-// What people type: searches, names, mentions.
+// Fuzzes the parsers of text that users type: search queries, names, emoji and mentions.
 void text(std::string_view bytes) {
   if (!chat::is_utf8(bytes)) {
     return;
@@ -274,7 +277,7 @@ auto chosen_parser() {
 }  // namespace
 }  // namespace parley
 
-// NOLINTBEGIN(readability-identifier-naming): libFuzzer's names
+// NOLINTBEGIN(readability-identifier-naming): libFuzzer requires these names
 extern "C" int LLVMFuzzerTestOneInput(const char* bytes, std::size_t size_bytes) {
   static const auto parser = parley::chosen_parser();
   parser({bytes, size_bytes});
@@ -283,7 +286,8 @@ extern "C" int LLVMFuzzerTestOneInput(const char* bytes, std::size_t size_bytes)
 
 extern "C" std::size_t LLVMFuzzerMutate(char* bytes, std::size_t size_bytes, std::size_t max_bytes);
 
-// A database whose pages have moved is refused at first sight: most changes to one keep all else in place.
+// SQLite rejects a database at once if inserted or deleted bytes have shifted its pages. So most mutations of
+// a database overwrite a few bytes in place.
 extern "C" std::size_t LLVMFuzzerCustomMutator(char* bytes, std::size_t size_bytes, std::size_t max_bytes,
                                                unsigned seed) {
   std::minstd_rand random(seed);
@@ -291,7 +295,7 @@ extern "C" std::size_t LLVMFuzzerCustomMutator(char* bytes, std::size_t size_byt
     return LLVMFuzzerMutate(bytes, size_bytes, max_bytes);
   }
   std::size_t at = 0;
-  do {  // not in the unused middle of a page
+  do {  // Skip zero bytes, which fill the unused middle of a page.
     at = random() % size_bytes;
   } while (bytes[at] == '\0');
   const std::size_t stretch_bytes = std::min<std::size_t>(8, size_bytes - at);

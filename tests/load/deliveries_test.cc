@@ -1,4 +1,5 @@
-// The count of what watchers are given finds what is planted.
+// Tests that StreamChecker and DeliveryTracker detect repeated, misaddressed and missing events, and compute
+// the right latencies.
 #include "load/deliveries.h"
 
 #include <gtest/gtest.h>
@@ -11,13 +12,13 @@ using enum StreamCheck::Verdict;
 
 Deliveries::Time at(int ms) { return Deliveries::Time(std::chrono::seconds(100) + milliseconds(ms)); }
 
-TEST(StreamCheck, RisingPositionsOfItsAccountAreGood) {
+TEST(StreamChecker, AcceptsOwnMessagesInIncreasingOrder) {
   StreamCheck check("ann");
   EXPECT_EQ(check.judge(3, "ann", "bob"), good);
   EXPECT_EQ(check.judge(5, "bob", "ann"), good);
 }
 
-TEST(StreamCheck, APlantedRepeatIsFound) {
+TEST(StreamChecker, DetectsRepeatedOrOutOfOrderMessage) {
   StreamCheck check("ann");
   EXPECT_EQ(check.judge(3, "ann", "bob"), good);
   EXPECT_EQ(check.judge(3, "ann", "bob"), repeated);
@@ -25,13 +26,13 @@ TEST(StreamCheck, APlantedRepeatIsFound) {
   EXPECT_EQ(check.judge(5, "ann", "bob"), repeated) << "a resume that went back";
 }
 
-TEST(StreamCheck, SomebodyElsesEventIsFound) {
+TEST(StreamChecker, DetectsMessageBetweenOtherAccounts) {
   EXPECT_EQ(StreamCheck("ann").judge(3, "bob", "carl"), foreign);
 }
 
-TEST(Deliveries, WhatAllWereGivenIsComplete) {
+TEST(DeliveryTracker, MessageIsCompleteOnceAllStreamsReceivedIt) {
   Deliveries deliveries;
-  deliveries.on_event(7, at(4));  // before the sender has its answer
+  deliveries.on_event(7, at(4));  // Arrives before the send is acknowledged.
   deliveries.on_sent(7, 3, at(0), at(5));
   EXPECT_EQ(deliveries.missing(), 2U);
   deliveries.on_event(7, at(6));
@@ -44,7 +45,7 @@ TEST(Deliveries, WhatAllWereGivenIsComplete) {
   EXPECT_EQ(deliveries.from_answer_to_last().max(), milliseconds(4));
 }
 
-TEST(Deliveries, AllBeforeTheAnswerIsNoTimeAfterIt) {
+TEST(DeliveryTracker, DeliveryBeforeAcknowledgementCountsAsZeroDelay) {
   Deliveries deliveries;
   deliveries.on_event(7, at(3));
   deliveries.on_sent(7, 1, at(0), at(5));
@@ -53,7 +54,7 @@ TEST(Deliveries, AllBeforeTheAnswerIsNoTimeAfterIt) {
   EXPECT_EQ(deliveries.from_send_to_last().max(), milliseconds(3));
 }
 
-TEST(Deliveries, APlantedGapIsMissing) {
+TEST(DeliveryTracker, CountsUndeliveredEventAsMissing) {
   Deliveries deliveries;
   for (const std::uint64_t position : {3U, 5U, 9U}) {
     deliveries.on_sent(position, 2, at(0), at(1));
@@ -65,14 +66,15 @@ TEST(Deliveries, APlantedGapIsMissing) {
   EXPECT_EQ(deliveries.missing(), 1U);
 }
 
-// Its sender never heard of it: it may or may not be there.
-TEST(Deliveries, WhatWasNeverAcknowledgedIsNotMissing) {
+// A send that was never acknowledged may or may not have taken effect, so no stream is required to receive
+// it.
+TEST(DeliveryTracker, UnacknowledgedMessageIsNeverMissing) {
   Deliveries deliveries;
   deliveries.on_event(7, at(3));
   EXPECT_EQ(deliveries.missing(), 0U);
 }
 
-TEST(Deliveries, WhatIsUnderWayOutlastsTheWarmUp) {
+TEST(DeliveryTracker, ResettingLatenciesKeepsMessagesInFlight) {
   Deliveries deliveries;
   deliveries.on_sent(3, 1, at(0), at(1));
   deliveries.on_event(3, at(2));

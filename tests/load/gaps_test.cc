@@ -1,4 +1,4 @@
-// The longest time without an acknowledgement, also one that lasts still.
+// Tests how GapTracker measures the periods in which no operation was acknowledged.
 #include "load/gaps.h"
 
 #include <gmock/gmock.h>
@@ -13,7 +13,7 @@ using ::testing::IsEmpty;
 
 Gaps::Time moment(int ms) { return Gaps::Time(std::chrono::seconds(100) + milliseconds(ms)); }
 
-TEST(Gaps, TheLongestLiesAnywhere) {
+TEST(GapTracker, FindsLongestGapIncludingOngoingOne) {
   Gaps gaps(moment(0));
   gaps.waits(moment(0));
   EXPECT_EQ(gaps.longest(moment(7)), milliseconds(7)) << "nothing yet";
@@ -25,7 +25,7 @@ TEST(Gaps, TheLongestLiesAnywhere) {
   EXPECT_EQ(gaps.longest(moment(51)), milliseconds(38));
 }
 
-TEST(Gaps, NotableOnesAreHandedOutOnce) {
+TEST(GapTracker, ReturnsEachLongGapOnce) {
   Gaps gaps(moment(0), milliseconds(5));
   for (const int ms : {4, 9, 10, 20}) {
     gaps.acknowledged(moment(ms), true);
@@ -34,15 +34,15 @@ TEST(Gaps, NotableOnesAreHandedOutOnce) {
   EXPECT_THAT(gaps.take_notable(), IsEmpty());
 }
 
-// One operation a second is no interruption of a second.
-TEST(Gaps, APauseInWhichNothingWasDueIsNone) {
+// A load of one operation per second must not be reported as a series of one-second outages.
+TEST(GapTracker, IdleTimeIsNotAGap) {
   Gaps gaps(moment(0), milliseconds(50));
   EXPECT_EQ(gaps.longest(moment(900)), milliseconds(0));
   gaps.waits(moment(1'000));
   gaps.acknowledged(moment(1'007), false);
   EXPECT_EQ(gaps.open(moment(1'900)).length(), milliseconds(0));
   gaps.waits(moment(2'000));
-  gaps.waits(moment(3'000));  // and the one before waits still, or has failed
+  gaps.waits(moment(3'000));  // The previous operation is still pending, or has failed.
   gaps.acknowledged(moment(3'010), false);
   EXPECT_EQ(gaps.longest(moment(4'000)), milliseconds(1'010));
   EXPECT_THAT(gaps.take_notable(), ElementsAre(Gap{moment(2'000), moment(3'010)}));

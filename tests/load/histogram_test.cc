@@ -1,4 +1,4 @@
-// Quantiles within 1 % of the exact ones, whatever the durations are.
+// Tests that Histogram's quantiles are within 1% of the exact values, for durations of any size.
 #include "load/histogram.h"
 
 #include <gtest/gtest.h>
@@ -47,7 +47,7 @@ TEST(Histogram, AgreesWithExactQuantiles) {
   expect_close(up_to_an_hour);
 }
 
-TEST(Histogram, AgreesAtTheEdgesOfBuckets) {
+TEST(Histogram, AgreesWithExactQuantilesAtBucketEdges) {
   std::vector<nanoseconds> edges;
   for (int bit = 0; bit < 62; ++bit) {
     for (const std::int64_t beside : {-1, 0, 1}) {
@@ -61,7 +61,7 @@ TEST(Histogram, AgreesAtTheEdgesOfBuckets) {
   expect_close(edges);
 }
 
-TEST(Histogram, TheSlowestOfFewIsTheirHighQuantile) {
+TEST(Histogram, HighQuantileOfFewSamplesIsTheMaximum) {
   Histogram histogram;
   for (int i = 1; i <= 10; ++i) {
     histogram.add(nanoseconds(i));
@@ -71,12 +71,12 @@ TEST(Histogram, TheSlowestOfFewIsTheirHighQuantile) {
   EXPECT_EQ(histogram.quantile(0.99), nanoseconds(10));
 }
 
-TEST(Histogram, OfNothingIsZero) {
+TEST(Histogram, EmptyHistogramReportsZero) {
   EXPECT_EQ(Histogram().quantile(0.5), nanoseconds(0));
   EXPECT_EQ(Histogram().count(), 0U);
 }
 
-TEST(Histogram, TwoTogetherAreAsIfAllHadGoneIntoOne) {
+TEST(Histogram, MergingEqualsAddingAllSamplesToOne) {
   Histogram fast;
   Histogram slow;
   Histogram both;

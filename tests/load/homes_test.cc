@@ -1,4 +1,5 @@
-// Clients stay where they belong, leave a node that fails, and come back to it.
+// Tests that ServerAffinity keeps each client at its preferred server, moves it when that server fails, and
+// moves it back afterwards.
 #include "load/homes.h"
 
 #include <gtest/gtest.h>
@@ -18,13 +19,13 @@ class HomesTest : public ::testing::Test {
   Homes homes_{3, {.first = milliseconds(500), .most = milliseconds(2'000)}};
 };
 
-TEST_F(HomesTest, WhileAllAreWellEachStaysAtItsOwn) {
+TEST_F(HomesTest, ClientsUsePreferredServerWhileAllAreHealthy) {
   for (std::size_t home = 0; home < 7; ++home) {
     EXPECT_EQ(homes_.choose(home, std::nullopt, at(0)), home % 3);
   }
 }
 
-TEST_F(HomesTest, OneThatFailsIsLeftAndASingleCallTriesIt) {
+TEST_F(HomesTest, FailedServerIsAvoidedAndProbedByOneCall) {
   homes_.on_failure(1, at(0));
   EXPECT_EQ(homes_.choose(1, std::nullopt, at(499)), 2U);
   EXPECT_EQ(homes_.choose(1, std::nullopt, at(500)), 1U);
@@ -34,7 +35,7 @@ TEST_F(HomesTest, OneThatFailsIsLeftAndASingleCallTriesIt) {
   EXPECT_EQ(homes_.choose(1, std::nullopt, at(502)), 1U);
 }
 
-TEST_F(HomesTest, TheLongerItIsAwayTheRarerItIsTried) {
+TEST_F(HomesTest, ProbesOfFailedServerBackOff) {
   int tries = 0;
   for (int ms = 0; ms < 20'000; ms += 10) {
     if (homes_.choose(1, std::nullopt, at(ms)) == 1) {
@@ -46,7 +47,7 @@ TEST_F(HomesTest, TheLongerItIsAwayTheRarerItIsTried) {
   EXPECT_LE(tries, 14);
 }
 
-TEST_F(HomesTest, AFailedCallGoesElsewhereAlsoWhereNobodyIsWell) {
+TEST_F(HomesTest, RetryGoesToAnotherServerEvenIfAllHaveFailed) {
   EXPECT_EQ(homes_.choose(1, 1, at(0)), 2U) << "the others do not know yet that it fails";
   std::set<std::size_t> asked;
   for (std::size_t server = 0; server < 3; ++server) {

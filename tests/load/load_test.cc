@@ -1,4 +1,4 @@
-// The load against a server that answers what a test tells it to: what is counted, and what is tried again.
+// Tests LoadGenerator's counts and retries, and TemporaryAccounts, against scripted servers.
 #include "load/load.h"
 
 #include <gmock/gmock.h>
@@ -27,7 +27,8 @@ using ::testing::SizeIs;
 
 constexpr std::size_t kOperations = 40;
 
-// Answers every second attempt of a request_id with `first`, and counts them all.
+// A fake message service that counts the attempts of each request id. It responds to the first, third, fifth
+// (and so on) attempt with `first`, and to the others with OK.
 class Post {
  public:
   explicit Post(grpc::Status first) : first_(std::move(first)) {}
@@ -71,7 +72,7 @@ Figures run_all(LoadOptions options) {
   return figures;
 }
 
-TEST(Load, EachOperationIsAnotherOne) {
+TEST(LoadGenerator, EachSendHasItsOwnRequestId) {
   Post post(grpc::Status::OK);
   const ScriptedServer server(post.script());
   std::set<std::uint64_t> positions;
@@ -88,7 +89,7 @@ TEST(Load, EachOperationIsAnotherOne) {
   EXPECT_THAT(positions, SizeIs(kOperations));
 }
 
-TEST(Load, AnUnknownOutcomeIsAskedAgainWithTheSameRequestId) {
+TEST(LoadGenerator, RetriesUnknownOutcomeWithSameRequestId) {
   Post post(testing::unknown_status(grpc::StatusCode::UNAVAILABLE, "the leader is lost"));
   const ScriptedServer server(post.script());
   const Figures figures = run_all(options_for(server));
@@ -101,7 +102,7 @@ TEST(Load, AnUnknownOutcomeIsAskedAgainWithTheSameRequestId) {
   }
 }
 
-TEST(Load, ARefusalIsAnErrorAndNoFastAnswer) {
+TEST(LoadGenerator, RefusalCountsAsErrorWithoutLatency) {
   Post post(testing::refused_status(grpc::StatusCode::NOT_FOUND, "Recipient does not exist.", 7));
   const ScriptedServer server(post.script());
   const Figures figures = run_all(options_for(server));
@@ -110,7 +111,7 @@ TEST(Load, ARefusalIsAnErrorAndNoFastAnswer) {
   EXPECT_THAT(figures.last_error, ::testing::HasSubstr("Recipient does not exist."));
 }
 
-TEST(Load, WhereNobodyListensTimeRunsOutAndCounts) {
+TEST(LoadGenerator, TimeoutCountsAsErrorWithLatency) {
   LoadOptions options{.servers = {testing::dead_address()},
                       .accounts = {{.name = "ann", .token = "a"}},
                       .clients = 2,
@@ -122,7 +123,7 @@ TEST(Load, WhereNobodyListensTimeRunsOutAndCounts) {
   EXPECT_GT(figures.retries, 0U);
 }
 
-TEST(Load, ANodeThatIsGoneCostsNoOperation) {
+TEST(LoadGenerator, DeadServerCausesNoErrorsWhileAnotherIsUp) {
   Post post(grpc::Status::OK);
   const ScriptedServer server(post.script());
   LoadOptions options = options_for(server);
@@ -132,7 +133,7 @@ TEST(Load, ANodeThatIsGoneCostsNoOperation) {
   EXPECT_EQ(figures.sends.errors, 0U);
 }
 
-TEST(Load, ReadsAndSendsAreCountedApart) {
+TEST(LoadGenerator, CountsReadsAndSendsSeparately) {
   Post post(grpc::Status::OK);
   const ScriptedServer server(post.script());
   LoadOptions options = options_for(server);
@@ -145,8 +146,8 @@ TEST(Load, ReadsAndSendsAreCountedApart) {
   EXPECT_GT(figures.reads.acknowledged, 100U);
 }
 
-// One client, and a server that answers nobody for a while.
-TEST(Load, WhatCouldNotBeginIsCountedWithTheTimeItWaited) {
+// The server blocks the only client's first call, so the operations that fall due after it cannot start.
+TEST(LoadGenerator, RecordsWaitingTimeOfOperationsThatNeverStarted) {
   std::promise<void> opened;
   const std::shared_future<void> gate = opened.get_future().share();
   Script script;
@@ -187,8 +188,8 @@ void expect_all_given_up(LoadOptions options) {
   EXPECT_TRUE(load.drain_until(steady_clock::now(), figures)) << "nothing is under way";
 }
 
-// Left out, the slowest operations would be those that nobody sees.
-TEST(Load, WhatIsGivenUpIsAnErrorWithTheTimeItWaited) {
+// If cancelled operations were not recorded, the statistics would omit exactly the slowest ones.
+TEST(LoadGenerator, CancelledCallsCountAsErrorsWithLatency) {
   std::promise<void> opened;
   const std::shared_future<void> gate = opened.get_future().share();
   Script script;
@@ -202,11 +203,11 @@ TEST(Load, WhatIsGivenUpIsAnErrorWithTheTimeItWaited) {
   opened.set_value();
 }
 
-TEST(Load, SoIsWhatWaitsToBeTriedAgain) {
+TEST(LoadGenerator, CancelledRetriesCountAsErrorsWithLatency) {
   expect_all_given_up({.servers = {testing::dead_address()}, .accounts = {{.name = "ann", .token = "a"}}});
 }
 
-// Knows which accounts there are.
+// A fake account service that tracks which accounts exist. An account's token is its name.
 class Registry {
  public:
   [[nodiscard]] Script script() {
@@ -250,7 +251,7 @@ class AccountsTest : public ::testing::Test {
   Accounts accounts_{client_, "bench"};
 };
 
-TEST_F(AccountsTest, AreThereAndGone) {
+TEST_F(AccountsTest, CreatesAndDeletesAccounts) {
   EXPECT_EQ(accounts_.make(3, {}), std::nullopt);
   EXPECT_THAT(registry_.names(), SizeIs(3));
   EXPECT_THAT(registry_.names(), ::testing::Each(::testing::MatchesRegex("bench-[a-z0-9]+-[123]")));
@@ -258,7 +259,7 @@ TEST_F(AccountsTest, AreThereAndGone) {
   EXPECT_THAT(registry_.names(), IsEmpty());
 }
 
-TEST_F(AccountsTest, OneThatMayHaveBeenMadeIsTakenAwayToo) {
+TEST_F(AccountsTest, DeletesAccountWhoseCreationHadUnknownOutcome) {
   registry_.lose_replies(true);
   EXPECT_NE(accounts_.make(3, {.timeout = milliseconds(300)}), std::nullopt);
   EXPECT_THAT(registry_.names(), SizeIs(1));
@@ -267,7 +268,7 @@ TEST_F(AccountsTest, OneThatMayHaveBeenMadeIsTakenAwayToo) {
   EXPECT_THAT(registry_.names(), IsEmpty());
 }
 
-TEST_F(AccountsTest, WhatCannotBeDeletedIsNamed) {
+TEST_F(AccountsTest, ReportsAccountsThatCannotBeDeleted) {
   EXPECT_EQ(accounts_.make(2, {}), std::nullopt);
   const std::vector<Account> all = accounts_.all();
   registry_.keep_all();

@@ -1,4 +1,4 @@
-// One figure out of what /metrics says.
+// Tests reading a value from /metrics text, and computing the nodes' CPU time between two readings.
 #include "load/node_cpu.h"
 
 #include <gtest/gtest.h>
@@ -18,7 +18,7 @@ constexpr const char* kMetrics =
     "process_cpu_seconds_total 12.5\n"
     "parley_term nonsense";
 
-TEST(FindMetric, ByItsWholeName) {
+TEST(FindMetric, MatchesOnlyTheWholeName) {
   EXPECT_EQ(find_metric(kMetrics, "process_cpu_seconds_total"), 12.5);
   EXPECT_EQ(find_metric(kMetrics, "process_cpu"), std::nullopt);
   EXPECT_EQ(find_metric(kMetrics, "parley_term"), std::nullopt);
@@ -30,7 +30,7 @@ TEST(FindMetric, ReturnsTheFirstLabel) {
   EXPECT_EQ(base::find_metric_label(kMetrics, "parley_term"), "");
 }
 
-TEST(CpuTimeBetween, ANodeThatBeganAnewMakesItUnknown) {
+TEST(CpuTimeBetween, IsUnknownIfNodeRestartedOrReadingIsMissing) {
   using std::chrono::seconds;
   const CpuTimes before = {seconds(10), seconds(20)};
   EXPECT_EQ(cpu_time_between(before, CpuTimes{seconds(13), seconds(24)}), seconds(7));

@@ -1,4 +1,4 @@
-// A steady rate without a clock: what waits behind a slow answer has waited since it was due.
+// Tests when RateSchedule makes operations due, and from which time it measures their latency.
 #include "load/pace.h"
 
 #include <gtest/gtest.h>
@@ -14,7 +14,7 @@ class Pacing : public ::testing::Test {
   const Pace::Time start_ = Pace::Time(seconds(1'000));
 };
 
-TEST_F(Pacing, EachIsDueAfterTheLastWhateverTheyTake) {
+TEST_F(Pacing, OperationsAreDueAtFixedIntervals) {
   Pace pace(start_, 100);
   for (int i = 0; i < 5; ++i) {
     EXPECT_EQ(pace.next(), start_ + milliseconds(10 * i));
@@ -22,7 +22,7 @@ TEST_F(Pacing, EachIsDueAfterTheLastWhateverTheyTake) {
   }
 }
 
-TEST_F(Pacing, WhatCouldNotBeginCountsSinceItWasDue) {
+TEST_F(Pacing, LateOperationIsMeasuredFromItsDueTime) {
   Pace pace(start_, 100);
   const Pace::Time late = start_ + seconds(1);
   int begun = 0;
@@ -32,14 +32,14 @@ TEST_F(Pacing, WhatCouldNotBeginCountsSinceItWasDue) {
   EXPECT_EQ(begun, 101) << "none was left out";
 }
 
-TEST_F(Pacing, OurOwnLateTimerIsNoWait) {
+TEST_F(Pacing, TimerInaccuracyDoesNotCountAsLatency) {
   Pace pace(start_, 100);
   EXPECT_EQ(pace.take(start_ + milliseconds(1)), start_ + milliseconds(1));
   EXPECT_EQ(pace.next(), start_ + milliseconds(10)) << "nor does it slow the rest down";
 }
 
 TEST_F(Pacing, DoesNotDriftOverADay) {
-  Pace pace(start_, 3);  // no whole number of nanoseconds
+  Pace pace(start_, 3);  // The interval is not a whole number of nanoseconds.
   for (int i = 0; i < 3 * 86'400; ++i) {
     (void)pace.take(pace.next());
   }

@@ -1,4 +1,4 @@
-// Watch streams at a node that is frozen: the kernel takes their connections, and nobody answers.
+// Tests WatcherPool against a frozen node: the kernel accepts connections, but nothing ever responds.
 #include "load/watchers.h"
 
 #include <gmock/gmock.h>
@@ -14,7 +14,7 @@ namespace {
 
 using boost::asio::ip::tcp;
 
-TEST(Watchers, ANodeThatSaysNothingIsLeftAndNamedAsSilent) {
+TEST(WatcherPool, DropsSilentNodeAndReportsTheSilence) {
   boost::asio::io_context loop;
   const tcp::acceptor frozen(loop, tcp::endpoint(boost::asio::ip::address_v4::loopback(), 0));
   const Watchers watchers({.servers = {{.host = "127.0.0.1", .port = frozen.local_endpoint().port()}},

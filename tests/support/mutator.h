@@ -1,5 +1,5 @@
-// Mutator: valid requests of any method, and one field or one byte of them changed, from a seed.
-// Owned by: a test. One thread.
+// Helpers for tests that send malformed requests. fill_valid() builds a valid request for any method, and
+// Mutator changes one of its fields or bytes at random, from a seed. Not thread-safe.
 #pragma once
 
 #include <google/protobuf/message.h>
@@ -10,7 +10,7 @@
 
 namespace parley::testing {
 
-// What a valid request is made of.
+// The values that fill_valid() uses.
 struct ValidFields {
   std::string name;
   std::string password;
@@ -19,7 +19,7 @@ struct ValidFields {
   std::string request_id;
 };
 
-// Each field by its name.
+// Sets the fields of `message` to valid values, chosen by field name. Fields with other names stay unset.
 void fill_valid(google::protobuf::Message& message, const ValidFields& fields);
 
 class Mutator {
@@ -27,7 +27,7 @@ class Mutator {
   explicit Mutator(std::uint32_t seed) : random_(seed) {}
 
   [[nodiscard]] std::uint64_t below(std::uint64_t bound);
-  // Another value for one field, of a scalar type or repeated numbers.
+  // Sets one random field to a random value, often one at or beyond a limit.
   void mutate(google::protobuf::Message& message);
   void mutate_byte(std::string& bytes);
 

@@ -1,4 +1,4 @@
-// What is in a file now; nothing if there is none. Any thread.
+// Reads a whole file for a test. The result is empty if the file does not exist. Thread-safe.
 #pragma once
 
 #include <filesystem>

@@ -1,5 +1,5 @@
-// wait_until: the one place where a test waits in steps for something that it cannot be told of.
-// Owned by: nobody. Any thread.
+// wait_until() polls for a condition. Tests use it, and no sleep loop of their own, when they cannot be
+// notified of a change. Thread-safe.
 #pragma once
 
 #include <chrono>
@@ -8,8 +8,8 @@
 
 namespace parley::testing {
 
-// True as soon as `condition()` is; false if it is not within `deadline`, which is generous: a busy machine
-// is no bug.
+// Returns true as soon as `condition()` is true, or false after `timeout`. The default timeout is generous,
+// so that a busy machine does not fail a test.
 template <std::predicate Condition>
 [[nodiscard]] bool wait_until(const Condition& condition,
                               std::chrono::milliseconds deadline = std::chrono::minutes(1),

@@ -1,3 +1,4 @@
+// Tests the CA, certificate renewal and TLS streams, with real handshakes over a pair of local sockets.
 #include <gtest/gtest.h>
 #include <poll.h>
 #include <sys/socket.h>
@@ -18,6 +19,8 @@ namespace {
 
 constexpr base::NodeId kNode{4};
 
+// Returns a connected pair of non-blocking sockets. The first has a small send buffer, which fills up
+// quickly.
 std::array<base::Descriptor, 2> narrow_sockets() {
   std::array<int, 2> ends{};
   EXPECT_EQ(::socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK, 0, ends.data()), 0);
@@ -26,6 +29,7 @@ std::array<base::Descriptor, 2> narrow_sockets() {
   return {base::Descriptor(ends[0]), base::Descriptor(ends[1])};
 }
 
+// A TLS server and client that are connected to each other. The constructor attempts the handshake.
 struct Pair {
   Pair(const Context& accepting, const Context& dialling, const std::string& host = {})
       : server(accepting, sockets[0].number()), client(dialling, sockets[1].number(), host) {
@@ -47,7 +51,7 @@ class Tls : public ::testing::Test {
   const Context believer_ = Context::believing({.authorities_pem = authority_.credential().chain_pem});
 };
 
-TEST_F(Tls, ACertificateProvesItsNamesWithinTheDomain) {
+TEST_F(Tls, CertificateIsValidOnlyForItsNamesWithinCaDomain) {
   const auto node = *Context::serving(authority_.certify(
       kNode, {"Chat.Example.org", "badexample.org", "192.0.2.1", "::1", "a,DNS:b.example.org"}, now_s_));
   for (const char* host : {"chat.example.org", "192.0.2.1", "::1"}) {
@@ -60,7 +64,8 @@ TEST_F(Tls, ACertificateProvesItsNamesWithinTheDomain) {
   EXPECT_FALSE(Authority::make({"https://example.org"}, now_s_));
 }
 
-TEST_F(Tls, ShowingAnAuthorityIsNotBeingOfIt) {
+// The server always presents the real CA's certificate in its chain, whichever CA signed its own certificate.
+TEST_F(Tls, PresentingCaCertificateDoesNotProveBeingSignedByIt) {
   const auto is_believed = [this](const Authority& signer) {
     const auto node =
         Context::among_peers(signer.certify(kNode, {}, now_s_), authority_.credential().chain_pem);
@@ -73,7 +78,7 @@ TEST_F(Tls, ShowingAnAuthorityIsNotBeingOfIt) {
   EXPECT_FALSE(is_believed(*Authority::make({}, now_s_)));
 }
 
-TEST_F(Tls, ANodeRenewsItsCertificateWhereverItsClockWas) {
+TEST_F(Tls, NodeRenewsCertificateIssuedUnderWrongClock) {
   const testing::TempFolder folder;
   ASSERT_TRUE(store_authority(folder.path(), [this] { return authority_; }));
   for (const int days : {-100, 100}) {
@@ -85,8 +90,9 @@ TEST_F(Tls, ANodeRenewsItsCertificateWhereverItsClockWas) {
   }
 }
 
-// The reader reads only when an event loop would wake it.
-TEST_F(Tls, AllArrivesThroughAFullSocketAndSmallReads) {
+// The client reads only when an event loop would wake it: when the socket is readable or the stream has
+// buffered data.
+TEST_F(Tls, DeliversAllBytesDespiteFullSocketAndSmallReads) {
   Pair pair(*Context::serving(authority_.certify(kNode, {}, now_s_)), believer_);
   std::mt19937 random(1);
   std::string all(1'000'000, '\0');
