@@ -1,5 +1,5 @@
-// Applier by hand: a state that breaks and is made again from the log, a portion at a time. Nothing is given
-// out twice, and no read is told that it is fresher than it is.
+// Tests the Applier without threads, mainly with a state that fails and is rebuilt from the log in batches.
+// No event may be published twice, and no read may report its data as fresher than it is.
 #include "node/applier.h"
 
 #include <SQLiteCpp/Database.h>
@@ -30,10 +30,11 @@ using ::testing::SizeIs;
 constexpr std::int64_t kTodayUnix_ms = 1'790'000'000'000;
 
 using WriteAnswer = std::optional<base::Result<chat::CommandResult>>;
-using ReadAnswer = std::optional<std::string>;  // the reason why there is none
+// Once the read has completed: its error reason, or "" on success.
+using ReadAnswer = std::optional<std::string>;
 
-// Keeps what it is given; the log is what the test put there. Complains where the ring of events would stop
-// the process.
+// Records the Applier's output, and serves a log that the test has filled. It fails the test if positions are
+// published out of order, which would make the real EventRing abort the process.
 class HandOutlet final : public ApplyOutlet {
  public:
   explicit HandOutlet(const ApplyProgress& of) : progress(of) {}
@@ -75,11 +76,11 @@ class HandOutlet final : public ApplyOutlet {
   const ApplyProgress& progress;
   base::ClusterId cluster;
   std::vector<raft::Entry> log;
-  std::ptrdiff_t portion = 1'000;
+  std::ptrdiff_t portion = 1'000;  // The most entries that one read_log() call returns.
   std::uint64_t log_fails_after = UINT64_MAX;
   int log_reads = 0;
   std::string trouble;
-  base::Position told;  // everything up to here
+  base::Position told;  // All events up to this position have been published.
   bool readable_before_told = false;
   std::vector<std::uint64_t> event_positions;
   std::vector<chat::CountedState> counts;
@@ -89,7 +90,8 @@ class HandOutlet final : public ApplyOutlet {
 
 class ApplierTest : public ::testing::Test {
  protected:
-  // Entry 1 founds, entry 2 is anna, and all that follow are messages of hers, with an event each.
+  // Fills the log. Entry 1 bootstraps the cluster, and entry 2 creates the account "anna". Each later entry
+  // is a message from her, and produces one event.
   ApplierTest() {
     raft::Founding founding;
     founding.configuration.voters = {member(1)};
@@ -120,7 +122,8 @@ class ApplierTest : public ::testing::Test {
             .content_digest = requests_};
   }
 
-  // Begins behind `received`; without a state, it waits for one that it can open.
+  // Creates an Applier that expects the entry after `received` next. If `has_state` is false, it starts as if
+  // the state could not be opened.
   void start(bool has_state, std::uint64_t received) {
     std::unique_ptr<chat::StateMachine> state;
     if (has_state) {
@@ -129,7 +132,8 @@ class ApplierTest : public ::testing::Test {
       state = std::move(*opened);
     }
     outlet_.told = base::Position(received);
-    // Longer than soon(), so that a state that breaks there is not opened again at once.
+    // The delay exceeds the second by which commit() advances the time. Otherwise commit() would at once
+    // reopen a state that has just failed.
     limits_.reopen_after = std::chrono::seconds(10);
     applier_.emplace(std::move(state), "it is not there", file_, limits_, base::Position(received), outlet_,
                      progress_, freshness_, std::chrono::steady_clock::now());
@@ -142,11 +146,11 @@ class ApplierTest : public ::testing::Test {
     items.back().writer = std::move(writer);
     applier_->apply(std::move(items), std::chrono::steady_clock::now());
   }
-  // What is open is committed.
+  // Advances the time far enough that the Applier commits its open transaction.
   void commit() { applier_->idle(std::chrono::steady_clock::now() + std::chrono::seconds(1)); }
   void reopen() { applier_->idle(std::chrono::steady_clock::now() + std::chrono::hours(1)); }
   void idle() { applier_->idle(std::chrono::steady_clock::now()); }
-  // These are run and told, and then cannot be committed.
+  // Applies these entries, which publishes their events, and then makes the SQLite commit fail.
   void break_at(std::uint64_t first, std::uint64_t last) {
     disk_.set_full(true);
     apply(first, last);
@@ -154,7 +158,7 @@ class ApplierTest : public ::testing::Test {
     disk_.set_full(false);
     ASSERT_THAT(outlet_.trouble, Not(IsEmpty()));
   }
-  // A state that is made again as far as this, and then the log cannot be read.
+  // Makes the Applier reopen the state and rebuild it up to `position`, after which reading the log fails.
   void make_again_and_fail_after(std::uint64_t position) {
     outlet_.portion = static_cast<std::ptrdiff_t>(position);
     outlet_.log_fails_after = position;
@@ -184,7 +188,7 @@ class ApplierTest : public ::testing::Test {
                                              const AsOf&) { *answer = reader ? "" : reader.error().reason; },
         .place = {}};
   }
-  // How far a snapshot has to be to answer a stale read.
+  // Submits a stale read, and returns the position that its read snapshot must have reached.
   [[nodiscard]] std::uint64_t stale_read_needs() {
     applier_->serve_stale(make_read(ReadMode::stale, std::make_shared<ReadAnswer>()),
                           std::chrono::steady_clock::now());
@@ -206,9 +210,9 @@ class ApplierTest : public ::testing::Test {
   std::optional<Applier> applier_;
 };
 
-// 1. A state is made again from an empty file, which takes minutes. 2. Stale reads come meanwhile, entries
-// with their writers, the end of the node: none of them waits for more than a portion.
-TEST_F(ApplierTest, AStateThatIsFarBehindIsBroughtUpToDateInPortions) {
+// Rebuilding a state from an empty file can take minutes. Stale reads, new entries and a shutdown that arrive
+// in the meantime must not wait for more than one batch of the replay.
+TEST_F(ApplierTest, ReplaysLogInBatchesAndHandlesRequestsInBetween) {
   ASSERT_NO_FATAL_FAILURE(start(false, 60));
   outlet_.portion = 10;
   reopen();
@@ -244,7 +248,7 @@ TEST_F(ApplierTest, AStateThatIsFarBehindIsBroughtUpToDateInPortions) {
   EXPECT_THAT(outlet_.event_positions, ElementsAre(61, 62)) << "those before this life are not told";
 }
 
-TEST_F(ApplierTest, TheEndOfTheNodeDoesNotWaitForAStateThatIsFarBehind) {
+TEST_F(ApplierTest, ShutdownDoesNotWaitForReplayToFinish) {
   ASSERT_NO_FATAL_FAILURE(start(false, 100));
   outlet_.portion = 10;
   reopen();
@@ -256,8 +260,9 @@ TEST_F(ApplierTest, TheEndOfTheNodeDoesNotWaitForAStateThatIsFarBehind) {
   EXPECT_EQ((*left)->applied(), base::Position(10)) << "the next life goes on from there";
 }
 
-// Each page is written once in a transaction: nobody waits for a short one.
-TEST_F(ApplierTest, WhereNobodyReadsTransactionsAreLong) {
+// A transaction writes each changed page only once, so long transactions are cheaper. Only reads need an
+// early commit.
+TEST_F(ApplierTest, KeepsTransactionOpenUntilTimeLimitOrRead) {
   limits_.commit_after = 1s;
   ASSERT_NO_FATAL_FAILURE(start(true, 0));
   const SteadyTime now = std::chrono::steady_clock::now();
@@ -278,9 +283,10 @@ TEST_F(ApplierTest, WhereNobodyReadsTransactionsAreLong) {
   EXPECT_EQ(stale_read_needs(), 11U) << "somebody reads";
 }
 
-// 1. A leader has vouched for what the state has: entry 100. 2. It is made again, and has entry 60. 3. Read
-// now, it would be told to be as fresh as entry 100 was.
-TEST_F(ApplierTest, WhatWasReadableIsNeededOfAStateThatIsMadeAgain) {
+// The state has reached entry 100, and the age of stale reads refers to that position. The state is then
+// lost, and rebuilt only up to entry 60. A stale read of it would wrongly report the age of entry 100, so the
+// read must still require position 100.
+TEST_F(ApplierTest, StaleReadOfRebuiltStateRequiresPreviouslyCommittedPosition) {
   ASSERT_NO_FATAL_FAILURE(start(true, 0));
   apply(1, 100);
   commit();
@@ -295,10 +301,11 @@ TEST_F(ApplierTest, WhatWasReadableIsNeededOfAStateThatIsMadeAgain) {
   EXPECT_EQ(stale_read_needs(), 101U);
 }
 
-// 1. What was told and not committed is lost with a state that breaks. 2. Another is made in its place, and
-// breaks before it has come as far. 3. The first one is put back, and is brought up to date: with what was
-// told, and with what has come since.
-TEST_F(ApplierTest, AStateThatIsPutBackIsBehindWhatWasToldAndNothingIsToldTwice) {
+// 1. Entries 96 to 100 are published, but are lost from the state because the commit fails.
+// 2. A new state is rebuilt in its place, but fails at entry 60.
+// 3. The first file is put back. The Applier must replay entries 96 to 100 without publishing them again, and
+//    must publish entry 101, which arrived in the meantime.
+TEST_F(ApplierTest, RestoredStateCatchesUpWithoutPublishingEventsTwice) {
   ASSERT_NO_FATAL_FAILURE(start(true, 0));
   apply(1, 95);
   commit();
@@ -319,9 +326,10 @@ TEST_F(ApplierTest, AStateThatIsPutBackIsBehindWhatWasToldAndNothingIsToldTwice)
   EXPECT_EQ(outlet_.event_positions, each_once);
 }
 
-// 1. Entries fill a transaction in the middle of a batch: an end of a session, and a message to it. 2.
-// Committed before they are told, the message is replayed to a watch that has not heard of the end.
-TEST_F(ApplierTest, WhatFillsATransactionIsToldBeforeItCanBeRead) {
+// A transaction can reach its entry limit in the middle of a batch. Suppose that it holds a logout, followed
+// by a message to that account. If the commit came before the events were published, a watch could replay the
+// message from the state without knowing that its session had ended.
+TEST_F(ApplierTest, PublishesEventsBeforeCommittingFullTransaction) {
   limits_.commit_entries = 8;
   ASSERT_NO_FATAL_FAILURE(start(true, 0));
   apply(1, 100);
@@ -330,7 +338,7 @@ TEST_F(ApplierTest, WhatFillsATransactionIsToldBeforeItCanBeRead) {
   EXPECT_FALSE(outlet_.readable_before_told);
 }
 
-TEST_F(ApplierTest, AStaleReadThatComesTooLateIsNotHandedOn) {
+TEST_F(ApplierTest, RejectsExpiredStaleRead) {
   ASSERT_NO_FATAL_FAILURE(start(true, 0));
   apply(1, 3);
   const auto answer = std::make_shared<ReadAnswer>();
@@ -341,8 +349,9 @@ TEST_F(ApplierTest, AStaleReadThatComesTooLateIsNotHandedOn) {
   EXPECT_THAT(outlet_.reads, IsEmpty());
 }
 
-// A state that another node lent is ahead of what comes: what was run in another life has no result here.
-TEST_F(ApplierTest, WhoWritesWhatTheStateHasAlreadyAsksAgain) {
+// A state that was installed from a snapshot can be ahead of the entries that arrive. The Applier has no
+// result for an entry that the state already contains, so it returns the write to be retried.
+TEST_F(ApplierTest, ReturnsWriteWhoseEntryIsAlreadyInState) {
   ASSERT_NO_FATAL_FAILURE(start(true, 0));
   apply(1, 10);
   applier_->stop();
@@ -353,9 +362,10 @@ TEST_F(ApplierTest, WhoWritesWhatTheStateHasAlreadyAsksAgain) {
   EXPECT_THAT(outlet_.given_back, SizeIs(1));
 }
 
-// 1. All compare what they have at an entry, and this one has it wrong. 2. Its state is not opened again. 3.
-// Another takes its place, and is not given up for what was counted of the first.
-TEST_F(ApplierTest, AStateThatIsGivenUpIsNotUsedUntilAnotherTakesItsPlace) {
+// A comparison of state hashes finds that this node's state has diverged. The Applier must not reopen that
+// state. Once another state has replaced it, a repeated verdict about the old state must not affect the new
+// one.
+TEST_F(ApplierTest, DivergedStateStaysUnusedUntilReplaced) {
   append(chat::CompareStates{});
   ASSERT_NO_FATAL_FAILURE(start(true, 0));
   apply(1, kEntries + 1);
@@ -376,8 +386,9 @@ TEST_F(ApplierTest, AStateThatIsGivenUpIsNotUsedUntilAnotherTakesItsPlace) {
   EXPECT_THAT(outlet_.trouble, IsEmpty());
 }
 
-// The release before keeps no hash, and moves the position on.
-TEST_F(ApplierTest, WhatAnOlderReleaseWroteIsCountedBesideTheWork) {
+// An older release applies entries without maintaining the state hash. Resetting `hash_position` imitates
+// that.
+TEST_F(ApplierTest, RecomputesStateHashAfterOlderReleaseWroteState) {
   const auto live = [this](std::uint64_t first, std::uint64_t last) {
     ASSERT_NO_FATAL_FAILURE(start(true, first - 1));
     idle();
@@ -392,7 +403,9 @@ TEST_F(ApplierTest, WhatAnOlderReleaseWroteIsCountedBesideTheWork) {
   EXPECT_TRUE((*chat::StateMachine::open(options_))->hash().has_value());
 }
 
-TEST_F(ApplierTest, OfTheProbesThatAStateCannotFollowTheOldestAndTheNewestWait) {
+// A probe is a read barrier without reads, which only updates the age of stale reads. Probes 2 and 3 are
+// dropped here, so applying entry 3 does not update the age.
+TEST_F(ApplierTest, KeepsOnlyOldestAndNewestProbeWhileStateLags) {
   ASSERT_NO_FATAL_FAILURE(start(true, 0));
   for (int probe = 1; probe <= 4; ++probe) {
     applier_->serve({.position = base::Position(static_cast<std::uint64_t>(probe)),

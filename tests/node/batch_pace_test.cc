@@ -1,4 +1,4 @@
-// For whom a batch waits, and for how long.
+// Tests when GroupCommit releases the waiting writes as a batch.
 #include "node/batch_pace.h"
 
 #include <gtest/gtest.h>
@@ -12,6 +12,8 @@ class BatchPaceTest : public ::testing::Test {
     return pace_.lets_go({.writes = writes, .is_batch_under_way = is_batch_under_way, .is_leader = true},
                          now_);
   }
+  // Lets a batch wait for the longest possible delay. It starts with `first` writes and is released with
+  // `all`.
   void wait_in_vain(std::size_t first, std::size_t all) {
     ASSERT_FALSE(lets_go(first));
     now_ += kLongestGathering;
@@ -23,7 +25,7 @@ class BatchPaceTest : public ::testing::Test {
   SteadyTime now_{std::chrono::hours(1)};
 };
 
-TEST_F(BatchPaceTest, FewWaitOnlyForTheBatchBeforeAndNotForLong) {
+TEST_F(BatchPaceTest, FewWritersWaitOnlyForPreviousBatchUpToMaxDelay) {
   EXPECT_FALSE(lets_go(0));
   EXPECT_TRUE(lets_go(1));
   EXPECT_FALSE(lets_go(3, true));
@@ -33,14 +35,15 @@ TEST_F(BatchPaceTest, FewWaitOnlyForTheBatchBeforeAndNotForLong) {
   EXPECT_TRUE(lets_go(1));
 }
 
-TEST_F(BatchPaceTest, ManyAreCountedAndThenTakeTurns) {
+// The first batch shows that there are 60 writers. The leader then waits for two fifths of them, which is 24.
+TEST_F(BatchPaceTest, LeaderWaitsForShareOfEstimatedWriters) {
   wait_in_vain(10, 60);
   EXPECT_FALSE(lets_go(22));
   EXPECT_TRUE(lets_go(24));
   EXPECT_TRUE(pace_.lets_go({.writes = 10, .is_leader = false}, now_));
 }
 
-TEST_F(BatchPaceTest, WhoIsLeftAloneWaitsAtMostOnce) {
+TEST_F(BatchPaceTest, LastRemainingWriterIsDelayedAtMostOnce) {
   wait_in_vain(10, 60);
   wait_in_vain(1, 1);
   EXPECT_TRUE(lets_go(1));

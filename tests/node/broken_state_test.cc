@@ -1,5 +1,6 @@
-// Rule 16 with real threads, logs and state files: a node whose state is full has the leader answer its
-// calls, through the death of a leader; watches there say how old they are.
+// Tests rule 16 with real threads, logs and state files. A node that cannot write its state, because the disk
+// is full, forwards calls to the leader, even across a change of leader. Its watches report how old their
+// data is.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -25,8 +26,9 @@ using ::testing::EndsWith;
 using ::testing::Not;
 using ::testing::StartsWith;
 
-// In place of the service: answers with the bodies in a user's inbox, read behind a barrier, and with who
-// answered. Counts what it is asked, and keeps it to itself while it is told to.
+// Stands in for the service layer. It answers each call with this node's id and the bodies of a user's
+// messages, which it gets with a linearizable read. It counts the calls, and delays its responses between
+// hold() and release().
 class InboxReader final : public ApiHandler {
  public:
   static constexpr const char* kRead = "Inbox";
@@ -50,7 +52,7 @@ class InboxReader final : public ApiHandler {
     const std::scoped_lock lock(mutex_);
     holds_ = true;
   }
-  // Answers what it has held, and from now on at once.
+  // Answers the delayed calls. Later calls are answered immediately.
   void release() {
     std::vector<Asked> held;
     {
@@ -115,7 +117,8 @@ class BrokenState : public ::testing::Test {
       cluster_.node(id).set_api_handler(handlers_[id]);
     }
   }
-  // Its state is full, and it has noticed.
+  // Makes writes to the state of node `id` fail, and waits until the node reports that it cannot apply
+  // entries.
   void fill(std::uint32_t id) {
     disks_.at(id)->set_full(true);
     send(cluster_.other_than(id), "filler");
@@ -143,7 +146,8 @@ class BrokenState : public ::testing::Test {
       handler->hold();
     }
   }
-  // By whoever leads then, which a node that is full does not.
+  // Makes a call at node `full`, and expects that another node answers it. The test cannot know which node
+  // leads at that time, only that node `full` does not.
   void expect_answered_by_another_than(std::uint32_t full) {
     const auto answer = ask(full).get();
     ASSERT_TRUE(answer) << answer.error().message;
@@ -165,13 +169,14 @@ class BrokenState : public ::testing::Test {
   TestCluster cluster_{3, [this](ReplicaOptions& options) {
                          options.sqlite_vfs = disks_.at(options.id.value())->name();
                          options.limits.no_leader_answer = no_leader_answer_;
-                         // A busy machine deposes nobody. After a death they elect at once all the same.
+                         // A long election timeout keeps a busy test machine from deposing the leader. A
+                         // killed leader is still replaced at once, because its connections close.
                          options.timing.election_timeout_ticks = 50;
                        }};
   TestUser anna_;
 };
 
-TEST_F(BrokenState, TheLeadersValueIsAnsweredOnAFollowerThatIsFull) {
+TEST_F(BrokenState, FollowerWithFullStateForwardsCallToLeader) {
   const std::uint32_t leader = cluster_.wait_for_leader();
   const std::uint32_t full = cluster_.other_than(leader);
   fill(full);
@@ -179,7 +184,7 @@ TEST_F(BrokenState, TheLeadersValueIsAnsweredOnAFollowerThatIsFull) {
   expect_answered_by_another_than(full);
 }
 
-TEST_F(BrokenState, ALeaderThatIsFullAsksItsSuccessor) {
+TEST_F(BrokenState, LeaderWithFullStateForwardsCallToItsSuccessor) {
   const std::uint32_t full = cluster_.wait_for_leader();
   fill(full);
   send(cluster_.other_than(full), "acknowledged");
@@ -187,14 +192,14 @@ TEST_F(BrokenState, ALeaderThatIsFullAsksItsSuccessor) {
   EXPECT_NE(cluster_.wait_for_leader(), full);
 }
 
-TEST_F(BrokenState, TheLeaderDiesWithACallAndTheNextOneAnswersIt) {
+TEST_F(BrokenState, AfterLeaderDiesReadIsResentButNonIdempotentWriteIsNot) {
   const std::uint32_t full = cluster_.other_than(cluster_.wait_for_leader());
   fill(full);
   send(cluster_.other_than(full), "acknowledged");
   hold_everywhere();
   auto read = ask(full);
   auto write = ask(full, true);
-  std::uint32_t leader = 0;  // the one that has both, whoever led before
+  std::uint32_t leader = 0;  // The node that receives both calls, even if leadership has changed.
   ASSERT_TRUE(wait_until([&] {
     for (const auto& [id, handler] : handlers_) {
       leader = handler->reads() > 0 && handler->writes() > 0 ? id : leader;
@@ -219,7 +224,7 @@ class BrokenStateAlone : public BrokenState {
   BrokenStateAlone() { no_leader_answer_ = ReplicaLimits().no_leader_answer; }
 };
 
-TEST_F(BrokenStateAlone, WithoutALeaderItIsSaidSo) {
+TEST_F(BrokenStateAlone, CallFailsWithNoLeaderError) {
   const std::uint32_t leader = cluster_.wait_for_leader();
   const std::uint32_t full = cluster_.other_than(leader);
   fill(full);
@@ -231,7 +236,7 @@ TEST_F(BrokenStateAlone, WithoutALeaderItIsSaidSo) {
   EXPECT_EQ(answer.error().reason, "NO_LEADER");
 }
 
-TEST_F(BrokenState, CallsUnderWayAreBoundedAndTheEndOfTheNodeAnswersThem) {
+TEST_F(BrokenState, LimitsCallsInFlightAndFailsThemAtShutdown) {
   const std::uint32_t follower = cluster_.other_than(cluster_.wait_for_leader());
   hold_everywhere();
   const std::size_t limit = ReplicaLimits().max_calls;
@@ -250,9 +255,10 @@ TEST_F(BrokenState, CallsUnderWayAreBoundedAndTheEndOfTheNodeAnswersThem) {
   }
 }
 
-// 1. The readers hold the state's file open. 2. It breaks, and the operator moves it away, as the log makes
-// it again. 3. A reader that went on reading the old file would answer as of then, for ever.
-TEST_F(BrokenState, AStateThatIsMadeAgainIsWhatIsReadFromThen) {
+// The readers have the state file open when it fails. The operator moves the file away, and the node rebuilds
+// the state from the log. A reader that kept the old file open would return outdated data forever. The reads
+// are repeated so that they are likely to reach every reader thread.
+TEST_F(BrokenState, ReadersSwitchToRebuiltStateFile) {
   const std::uint32_t leader = cluster_.wait_for_leader();
   const std::uint32_t full = cluster_.other_than(leader);
   send(leader, "before");
@@ -276,9 +282,11 @@ TEST_F(BrokenState, AStateThatIsMadeAgainIsWhatIsReadFromThen) {
   }
 }
 
-// 1. A log-out is applied, told and acknowledged. 2. Its transaction fails: the state goes back to where the
-// session was. 3. Who has the old token watches. The log-out is run again, and is not told again.
-TEST_F(BrokenState, AWatchOfASessionWhoseEndWasRolledBackEndsAllTheSame) {
+// 1. A logout is applied, its event is published, and it is acknowledged.
+// 2. The SQLite commit fails, so the session exists again in this node's state.
+// 3. A client starts a watch with the old session.
+// 4. The logout is replayed, which does not publish its event again. The watch must end nevertheless.
+TEST_F(BrokenState, WatchEndsEvenIfItsLogoutWasRolledBackAndReplayed) {
   class Ended final : public WatchSink {
    public:
     [[nodiscard]] bool on_event(const chat::SharedEvent&) override {
@@ -314,9 +322,9 @@ TEST_F(BrokenState, AWatchOfASessionWhoseEndWasRolledBackEndsAllTheSame) {
   EXPECT_EQ(sink->events(), 0);
 }
 
-// A watch does not hang in silence: its heartbeats say that what it has gets older, also where it waits for a
-// position that this node does not come to.
-TEST_F(BrokenState, WatchesOnAFullNodeGetOlderHeartbeats) {
+// Watches on a node with a failed state keep receiving heartbeats, which report a growing age. That includes
+// a watch that is waiting for a position which the node has not reached.
+TEST_F(BrokenState, WatchHeartbeatsReportGrowingAgeWhileStateIsFull) {
   class Ages final : public WatchSink {
    public:
     [[nodiscard]] bool on_event(const chat::SharedEvent&) override { return true; }
@@ -341,7 +349,7 @@ TEST_F(BrokenState, WatchesOnAFullNodeGetOlderHeartbeats) {
   const auto live = std::make_shared<Ages>();
   const auto watching = cluster_.node(full).watch(start_of(anna_), live);
   fill(full);
-  // A resume with a position that this node will not come to while it is full.
+  // This watch resumes at a position that the node cannot reach while its state is full.
   const base::Position far(cluster_.node(leader).status().applied_index + 1'000);
   const auto beyond = std::make_shared<Ages>();
   const auto waiting = cluster_.node(full).watch(start_of(anna_, far), beyond);

@@ -1,6 +1,6 @@
-// A call that this node cannot answer goes to whoever leads, ends once, and is "refused" only where nothing
-// can have happened; a peer's call is answered by a leader that can, or not at all (docs/protocol.md,
-// rules 6 and 16).
+// Tests CallRouter, which forwards to the leader the calls that this node cannot answer (docs/protocol.md,
+// rules 6 and 16). Each call completes exactly once, and is reported as refused only if no attempt can have
+// had an effect. A call from a peer is served only by a leader with a usable state.
 #include "node/call_router.h"
 
 #include <gmock/gmock.h>
@@ -92,9 +92,9 @@ class CallRouterTest : public ::testing::Test {
                      CallLimits{}, kFirstForwardId, now_};
 };
 
-// ---- the node that was called ----
+// ---- Forwarding the calls of this node's clients ----
 
-TEST_F(CallRouterTest, TheLeaderIsAskedAndItsAnswerComesBack) {
+TEST_F(CallRouterTest, ForwardsCallToLeaderAndReturnsItsResponse) {
   follow(member(2), 5);
   const auto answer = submit(read_call(), milliseconds(700));
   ASSERT_THAT(sent_, SizeIs(1));
@@ -110,7 +110,7 @@ TEST_F(CallRouterTest, TheLeaderIsAskedAndItsAnswerComesBack) {
   EXPECT_EQ((*refused)->error(), refusal()) << "an answer as any other";
 }
 
-TEST_F(CallRouterTest, AnAnswerOfAnotherLifeOfTheLeaderOrToNoCallIsNone) {
+TEST_F(CallRouterTest, IgnoresReplyFromOtherIncarnationOrWithUnknownId) {
   follow(member(2), 5);
   const auto answer = submit(read_call());
   router_.on_reply(member(2, 99), {.forward_id = forwarded(0).forward_id, .answer = base::Payload("x")},
@@ -119,7 +119,7 @@ TEST_F(CallRouterTest, AnAnswerOfAnotherLifeOfTheLeaderOrToNoCallIsNone) {
   EXPECT_FALSE(answer->has_value());
 }
 
-TEST_F(CallRouterTest, ItWaitsForALeaderAndIsRefusedAfterTwoSecondsWithoutOne) {
+TEST_F(CallRouterTest, RefusesCallAfterTwoSecondsWithoutLeader) {
   const auto early = submit(write_call());
   EXPECT_THAT(sent_, IsEmpty());
   pass(milliseconds(1900));
@@ -132,7 +132,7 @@ TEST_F(CallRouterTest, ItWaitsForALeaderAndIsRefusedAfterTwoSecondsWithoutOne) {
   ASSERT_TRUE(late->has_value()) << "at once";
 }
 
-TEST_F(CallRouterTest, WhereTheLeaderDoesNotServeItThePresentOneIsAskedAgain) {
+TEST_F(CallRouterTest, RetriesUnservedCallAtCurrentLeader) {
   follow(member(2), 5);
   const auto answer = submit(write_call());
   reply(0, CallFailure::not_served);
@@ -150,7 +150,7 @@ TEST_F(CallRouterTest, WhereTheLeaderDoesNotServeItThePresentOneIsAskedAgain) {
   EXPECT_EQ((*answer)->error().outcome, base::Outcome::refused) << "no attempt was begun before";
 }
 
-TEST_F(CallRouterTest, AReadGoesToTheNextLeaderWhateverBecameOfTheFirstAttempt) {
+TEST_F(CallRouterTest, ResendsReadToNextLeaderAndIgnoresEarlierAttempts) {
   follow(member(2), 5);
   const auto answer = submit(read_call());
   router_.on_link_down(member(2), now_);
@@ -169,8 +169,9 @@ TEST_F(CallRouterTest, AReadGoesToTheNextLeaderWhateverBecameOfTheFirstAttempt) 
   EXPECT_EQ((*answer)->error().outcome, base::Outcome::refused) << "a read leaves nothing behind";
 }
 
-// Rule 6: the first attempt may be in a log.
-TEST_F(CallRouterTest, AWriteWhoseAnswerWasLostIsSentAgainAndNeverRefusedAnyMore) {
+// Rule 6: the first attempt may have reached the log, so a refusal of a later attempt leaves the outcome
+// unknown.
+TEST_F(CallRouterTest, ResendsWriteAfterLostReplyAndKeepsOutcomeUnknown) {
   follow(member(2), 5);
   const auto answer = submit(write_call());
   router_.on_link_down(member(2), now_);
@@ -184,7 +185,8 @@ TEST_F(CallRouterTest, AWriteWhoseAnswerWasLostIsSentAgainAndNeverRefusedAnyMore
   EXPECT_EQ((*answer)->error().outcome, base::Outcome::unknown);
 }
 
-TEST_F(CallRouterTest, WhatTheLogDecidedIsFinalAllTheSame) {
+// A refusal with a position was decided by the log, so it holds for all attempts.
+TEST_F(CallRouterTest, RefusalWithPositionIsFinalDespiteLostAttempt) {
   follow(member(2), 5);
   const auto answer = submit(write_call());
   reply(0, CallFailure::lost);
@@ -197,7 +199,7 @@ TEST_F(CallRouterTest, WhatTheLogDecidedIsFinalAllTheSame) {
   EXPECT_EQ((*answer)->error(), decided);
 }
 
-TEST_F(CallRouterTest, AWriteWithoutRequestIdIsNeverSentASecondTime) {
+TEST_F(CallRouterTest, NeverResendsWriteWithoutRequestId) {
   follow(member(2), 5);
   const auto answer = submit(log_in_call());
   follow(member(3), 6);
@@ -214,7 +216,7 @@ TEST_F(CallRouterTest, AWriteWithoutRequestIdIsNeverSentASecondTime) {
   EXPECT_EQ((*begun)->error().outcome, base::Outcome::unknown);
 }
 
-TEST_F(CallRouterTest, AWriteWithoutRequestIdThatWasNotBegunGoesOn) {
+TEST_F(CallRouterTest, ResendsWriteWithoutRequestIdIfLeaderDidNotStartIt) {
   follow(member(2), 5);
   const auto answer = submit(log_in_call());
   reply(0, CallFailure::not_served);
@@ -225,7 +227,7 @@ TEST_F(CallRouterTest, AWriteWithoutRequestIdThatWasNotBegunGoesOn) {
   EXPECT_TRUE((*answer)->has_value());
 }
 
-TEST_F(CallRouterTest, WithoutAnAnswerItIsSentAgain) {
+TEST_F(CallRouterTest, ResendsCallAfterSixSecondsWithoutReply) {
   follow(member(2), 5);
   const auto answer = submit(read_call());
   pass(milliseconds(5'900));
@@ -236,7 +238,7 @@ TEST_F(CallRouterTest, WithoutAnAnswerItIsSentAgain) {
   EXPECT_TRUE(answer->has_value());
 }
 
-TEST_F(CallRouterTest, AnAnswerThatComesAfterItWasSentAgainCounts) {
+TEST_F(CallRouterTest, AcceptsReplyToFirstAttemptAfterResend) {
   follow(member(2), 5);
   const auto answer = submit(write_call());
   pass(milliseconds(6'000));
@@ -244,10 +246,10 @@ TEST_F(CallRouterTest, AnAnswerThatComesAfterItWasSentAgainCounts) {
   reply(0, base::Payload("done at last"));
   ASSERT_TRUE(answer->has_value());
   EXPECT_EQ(**answer, base::Result<std::string>("done at last"));
-  reply(1, base::Payload("done at last"));  // the other one finds nobody: no second answer
+  reply(1, base::Payload("done at last"));  // The second reply must not complete the call again.
 }
 
-TEST_F(CallRouterTest, WhatMayHaveHappenedAndCannotBeMadeTwiceIsNotSent) {
+TEST_F(CallRouterTest, DoesNotForwardNonIdempotentWriteThatMayHaveHappened) {
   follow(member(2), 5);
   CallToLeader what = log_in_call();
   what.may_have_happened = true;
@@ -257,7 +259,7 @@ TEST_F(CallRouterTest, WhatMayHaveHappenedAndCannotBeMadeTwiceIsNotSent) {
   EXPECT_EQ((*answer)->error().outcome, base::Outcome::unknown);
 }
 
-TEST_F(CallRouterTest, TheDeadlineEndsItWhereverItIs) {
+TEST_F(CallRouterTest, DeadlineFailsBothWaitingAndForwardedCalls) {
   const auto waiting = submit(write_call(), milliseconds(500));
   pass(milliseconds(500));
   ASSERT_TRUE(waiting->has_value());
@@ -277,7 +279,7 @@ TEST_F(CallRouterTest, TheDeadlineEndsItWhereverItIs) {
   EXPECT_EQ((*not_served)->error().outcome, base::Outcome::refused);
 }
 
-TEST_F(CallRouterTest, WithoutALinkItWaitsForOne) {
+TEST_F(CallRouterTest, WaitsForLinkToLeader) {
   follow(member(2), 5);
   can_send_ = false;
   const auto answer = submit(read_call());
@@ -288,8 +290,10 @@ TEST_F(CallRouterTest, WithoutALinkItWaitsForOne) {
   EXPECT_THAT(sent_, SizeIs(1));
 }
 
-// A leader that cannot apply is about to hand over; one that can applies, and cannot be read.
-TEST_F(CallRouterTest, ALeaderHandsOverFirst) {
+// A leader that cannot apply entries is about to hand over, so the call waits for the next leader. If the
+// leader can apply entries, the call is here because the state could not be read. No other node can answer
+// it, so it fails.
+TEST_F(CallRouterTest, LeaderHoldsCallOnlyWhileItIsHandingOver) {
   router_.may_serve(false);
   lead(5);
   const auto answer = submit(read_call());
@@ -303,7 +307,7 @@ TEST_F(CallRouterTest, ALeaderHandsOverFirst) {
   EXPECT_EQ((*answer)->error().code, base::Code::unavailable);
 }
 
-TEST_F(CallRouterTest, AWriteThatThisNodeHasProposedIsNotRefused) {
+TEST_F(CallRouterTest, WriteAlreadyProposedLocallyTimesOutAsUnknown) {
   CallToLeader proposed = write_call();
   proposed.may_have_happened = true;
   const auto answer = submit(proposed, milliseconds(500));
@@ -312,7 +316,7 @@ TEST_F(CallRouterTest, AWriteThatThisNodeHasProposedIsNotRefused) {
   EXPECT_EQ((*answer)->error().outcome, base::Outcome::unknown);
 }
 
-TEST_F(CallRouterTest, TheEndOfTheNodeAnswersAll) {
+TEST_F(CallRouterTest, ShutdownFailsAllPendingCalls) {
   follow(member(2), 5);
   const auto sent = submit(write_call());
   can_send_ = false;
@@ -323,9 +327,9 @@ TEST_F(CallRouterTest, TheEndOfTheNodeAnswersAll) {
   EXPECT_EQ((*waiting)->error().outcome, base::Outcome::refused);
 }
 
-// ---- the node that is asked ----
+// ---- Serving the calls that peers forward ----
 
-TEST_F(CallRouterTest, OnlyALeaderThatCanApplyAnswersAPeer) {
+TEST_F(CallRouterTest, OnlyLeaderThatCanApplyServesForwardedCall) {
   const ForwardCall forward{.forward_id = 4, .deadline_ms = 100, .call = read_call().call};
   const auto refusals = [&] {
     std::size_t count = 0;
@@ -354,7 +358,7 @@ TEST_F(CallRouterTest, OnlyALeaderThatCanApplyAnswersAPeer) {
   EXPECT_EQ(refusals(), 2U);
 }
 
-TEST_F(CallRouterTest, TooManyCallsOfPeersAreRefused) {
+TEST_F(CallRouterTest, RefusesForwardedCallWhenOverloaded) {
   lead(6);
   has_room_ = false;
   router_.on_forward(member(3), {.forward_id = 4, .deadline_ms = 100, .call = read_call().call});

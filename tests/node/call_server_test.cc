@@ -1,5 +1,5 @@
-// The service answers peers' calls on a thread of the node's own, and no more of them at once than there is
-// room for.
+// Tests ForwardedCallServer, which passes the calls forwarded by peers to the service layer. It does so on
+// its own thread, and limits the number and total size of the calls in progress.
 #include "node/call_server.h"
 
 #include <gmock/gmock.h>
@@ -18,7 +18,7 @@ namespace {
 
 using parley::testing::wait_until;
 
-// Keeps the calls until it is told to answer.
+// Holds all calls until the test calls answer_all().
 class Keeper final : public ApiHandler {
  public:
   void on_call(ApiCall call, Deadline, ApiCallback done) override {
@@ -72,7 +72,7 @@ class CallServerTest : public ::testing::Test {
                      }};
 };
 
-TEST_F(CallServerTest, TheHandlerRunsElsewhereAndItsAnswerFindsTheCall) {
+TEST_F(CallServerTest, RunsHandlerOnAnotherThreadAndRepliesWithForwardId) {
   const auto keeper = std::make_shared<Keeper>();
   server_.set_handler(keeper);
   auto call = forward(7);
@@ -83,15 +83,15 @@ TEST_F(CallServerTest, TheHandlerRunsElsewhereAndItsAnswerFindsTheCall) {
   EXPECT_EQ(replies(), (std::vector<CallReply>{{.forward_id = 7, .answer = base::Payload("page")}}));
 }
 
-TEST_F(CallServerTest, WithoutAServiceTheOriginIsToldSo) {
-  server_.set_handler(std::make_shared<Keeper>());  // gone already
+TEST_F(CallServerTest, RepliesNotServedWithoutHandler) {
+  server_.set_handler(std::make_shared<Keeper>());  // Held weakly, so it is destroyed at once.
   auto call = forward(7);
   ASSERT_TRUE(server_.serve(member(3), call));
   ASSERT_TRUE(wait_until([&] { return !replies().empty(); }));
   EXPECT_EQ(replies().front(), (CallReply{.forward_id = 7, .answer = CallFailure::not_served}));
 }
 
-TEST_F(CallServerTest, APlaceIsTakenUntilTheAnswer) {
+TEST_F(CallServerTest, HoldsPermitsUntilCallIsAnswered) {
   const auto keeper = std::make_shared<Keeper>();
   server_.set_handler(keeper);
   auto call = forward(1);
@@ -114,8 +114,9 @@ TEST_F(CallServerTest, APlaceIsTakenUntilTheAnswer) {
   keeper->answer_all("page");
 }
 
-// What is this node's own trouble alone sends the origin to another leader; the rest is the call's answer.
-TEST(CallReplies, OnlyWhatAnotherLeaderCouldDoBetterIsNoAnswer) {
+// An error that concerns only this node becomes a CallFailure, so that the forwarding node can retry at
+// another leader. Every other error is the response to the call.
+TEST(CallReplies, OnlyNodeLocalErrorsBecomeRetryableFailures) {
   using base::Code;
   const auto reply = [](base::Error error) {
     return make_reply(5, std::unexpected(std::move(error))).answer;

@@ -45,7 +45,7 @@ TestCluster::TestCluster(std::uint32_t size, Adjust adjust)
     : size_(size), adjust_(std::move(adjust)), files_(wal::make_posix_file_system()) {}
 
 TestCluster::~TestCluster() {
-  // A test that failed half-way may have left them so: a disk thread that hangs could not be joined.
+  // A failed test may have left a disk stalled. Release it, because a blocked disk thread cannot be joined.
   for (auto& [id, disk] : stalling_disks_) {
     disk.set_stalled(false);
   }
@@ -85,7 +85,7 @@ void TestCluster::start(std::uint32_t id) {
   options.client_address = "client" + std::to_string(id) + ":7700";
   options.http_address = "http" + std::to_string(id) + ":8080";
   options.log.segment_size_bytes = 256UL * 1024;
-  // A busy machine is no bug: what is asked once is answered, though no leader is found for a while.
+  // On a busy test machine an election can take long. Requests wait for it, so that tests need not retry.
   options.limits.no_leader_answer = std::chrono::seconds(20);
   if (adjust_) {
     adjust_(options);
@@ -151,7 +151,7 @@ std::uint32_t TestCluster::other_than(std::uint32_t id) const {
 }
 
 void TestCluster::wait_until_equal() {
-  // Behind its barrier, a node has applied everything that was acknowledged before.
+  // A linearizable read succeeds only after the node has applied all previously acknowledged writes.
   for (auto& [id, node] : nodes_) {
     EXPECT_TRUE(wait_until([&] {
       return read(id, ReadMode::linearizable, [](chat::Reader&) {}).has_value();

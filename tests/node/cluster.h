@@ -1,5 +1,8 @@
-// TestCluster: nodes of one process over an in-memory network, with real threads, logs and state files in a
-// folder of their own. Owned by: one test. The test's thread calls it.
+// TestCluster runs several nodes in one process. The nodes have real threads, logs and state files, in a
+// temporary folder, and communicate over an in-memory network.
+//
+// Only the test's main thread may start, stop or reconfigure nodes. While it does none of these, other
+// threads may send writes and reads.
 #pragma once
 
 #include <atomic>
@@ -17,10 +20,10 @@
 
 namespace parley::node::testing {
 
-// The machine's clock.
+// Returns the machine's wall time, in milliseconds since the Unix epoch.
 [[nodiscard]] std::int64_t unix_ms();
 
-// A folder below the system's temporary one; removed at the end.
+// Creates a folder in the system's temporary directory. The destructor removes it with all its contents.
 class TemporaryFolder {
  public:
   TemporaryFolder();
@@ -46,8 +49,9 @@ class TestCluster {
  public:
   using Adjust = std::function<void(ReplicaOptions&)>;
 
-  // `adjust`: the options of a node at each of its starts. Before it they are as in use, but that nodes wait
-  // longer for a leader until they refuse.
+  // `customize` may change a node's options, and is called at each start of the node. It receives the
+  // production defaults, except that log segments are smaller and requests wait longer for a leader before
+  // they are refused.
   explicit TestCluster(std::uint32_t size, Adjust adjust = {});
   ~TestCluster();
   TestCluster(const TestCluster&) = delete;
@@ -55,19 +59,21 @@ class TestCluster {
 
   void start(std::uint32_t id);
   void start_all();
-  void stop(std::uint32_t id);  // as by SIGTERM
-  void kill(std::uint32_t id);  // as by SIGKILL
-  // Only while it is stopped.
-  void wipe(std::uint32_t id) const;      // the whole folder
-  void wipe_log(std::uint32_t id) const;  // the log alone
-  // Where a node is reached from its next start on, and what its list says from then on.
+  void stop(std::uint32_t id);  // Shuts down gracefully, as on SIGTERM.
+  void kill(std::uint32_t id);  // Stops abruptly, as on SIGKILL.
+  // The next two methods require that the node is stopped.
+  void wipe(std::uint32_t id) const;      // Deletes the whole data folder.
+  void wipe_log(std::uint32_t id) const;  // Deletes only the log.
+  // Gives every node a new peer address. Each node uses the new addresses, for listening and in its
+  // `--cluster` list, from its next start on.
   void move_all_addresses();
-  // The `--cluster` list that a node is started with, instead of the common one.
+  // Gives node `id` its own `--cluster` list instead of the default one, from its next start on.
   void set_list(std::uint32_t id, std::vector<ListedNode> list) { lists_[id] = std::move(list); }
 
-  // The disk that a node's log is on, from its next start on, instead of the real one.
+  // Makes node `id` use `disk` instead of the real file system, from its next start on. This does not affect
+  // SQLite's files.
   void set_disk(std::uint32_t id, wal::FileSystem& disk) { disks_[id] = &disk; }
-  // One for each node, from its next start on.
+  // Gives each node its own StallingDisk, from its next start on.
   void use_stalling_disks();
   [[nodiscard]] StallingDisk& stalling_disk(std::uint32_t id) { return stalling_disks_.at(id); }
 
@@ -79,27 +85,28 @@ class TestCluster {
   [[nodiscard]] std::vector<ListedNode> list() const;
   [[nodiscard]] std::string address(std::uint32_t id) const;
 
-  // Of those that run, the one that leads and is followed by a majority; waits for it.
+  // Waits until a running node is the leader and can accept writes, and returns its id.
   [[nodiscard]] std::uint32_t wait_for_leader();
-  // Any running node but this.
+  // Returns the id of a running node other than `id`, or 0 if there is none.
   [[nodiscard]] std::uint32_t other_than(std::uint32_t id) const;
-  // Every running node has applied everything that was acknowledged before.
+  // Waits until every running node has applied all writes that were acknowledged before this call.
   void wait_until_equal();
 
   [[nodiscard]] WriteResult write(std::uint32_t id, chat::Command command,
                                   std::chrono::milliseconds deadline = std::chrono::seconds(30));
-  // Again with the same bytes while the outcome is unknown or nobody can take it, as a client does.
+  // Retries `command` as a client would, until it has a result or is refused for a reason that is not
+  // temporary. If node `id` is not running, another node is used.
   [[nodiscard]] WriteResult write_until_known(std::uint32_t id, const chat::Command& command);
-  // Runs `query` on a reader of this node; the error is the node's.
+  // Runs `query` on a reader thread of node `id`. If the node rejects the read, returns the node's error.
   [[nodiscard]] base::Result<AsOf> read(std::uint32_t id, ReadMode mode,
                                         const std::function<void(chat::Reader&)>& query,
                                         std::chrono::milliseconds deadline = std::chrono::seconds(30));
 
-  // Requests
+  // Helpers for building common requests.
   [[nodiscard]] chat::RequestKey new_request();
   [[nodiscard]] TestUser make_user(std::uint32_t through, const std::string& name);
   [[nodiscard]] chat::SendMessage message(const TestUser& from, const TestUser& to, const std::string& body);
-  // The bodies in `user`'s inbox at this node, oldest first.
+  // Reads the bodies of all of `user`'s messages at node `id`, oldest first.
   [[nodiscard]] std::vector<std::string> inbox(std::uint32_t id, ReadMode mode, const TestUser& user);
 
  private:
@@ -121,6 +128,7 @@ class TestCluster {
   std::atomic<std::uint64_t> next_random_{1};
 };
 
+// Returns a session hash that is different for each `number`.
 [[nodiscard]] chat::SessionHash session_of(std::uint64_t number);
 
 }  // namespace parley::node::testing

@@ -1,5 +1,5 @@
-// No wall clock can move cluster time, and one bad wall clock cannot move the stamp's (docs/testing.md,
-// J16).
+// Tests the timestamps that a leader adds to commands (tests/scenarios.md, J16). Cluster time does not depend
+// on any wall clock, and a single wrong wall clock does not affect a timestamp's wall time.
 #include "node/cluster_clock.h"
 
 #include <gtest/gtest.h>
@@ -16,7 +16,7 @@ constexpr std::int64_t kYear_ms = 365LL * 24 * 3600 * 1000;
 
 SteadyTime at(std::int64_t ms) { return SteadyTime(milliseconds(ms)); }
 
-TEST(ClusterClock, GoesOnFromTheLastInTheLogByMonotonicTime) {
+TEST(ClusterClock, ContinuesFromLastLoggedTimeUsingMonotonicClock) {
   ClusterClock clock({.cluster_time_ms = 500, .wall_unix_ms = 1});
   clock.own_wall(kToday_ms, at(10'000));
   clock.became_leader(at(10'000));
@@ -25,7 +25,7 @@ TEST(ClusterClock, GoesOnFromTheLastInTheLogByMonotonicTime) {
   EXPECT_EQ(clock.stamp(at(10'100)).cluster_time_ms, 600);
 }
 
-TEST(ClusterClock, NeverGoesBackBehindWhatAnotherLeaderStamped) {
+TEST(ClusterClock, NeverFallsBehindTimestampOfEarlierLeader) {
   ClusterClock clock({});
   clock.saw({.cluster_time_ms = 9000, .wall_unix_ms = 0});
   clock.became_leader(at(100));
@@ -34,8 +34,9 @@ TEST(ClusterClock, NeverGoesBackBehindWhatAnotherLeaderStamped) {
   EXPECT_EQ(clock.stamp(at(1000)).cluster_time_ms, 9900);
 }
 
-// The log may refuse the command that it is on. Then a change of leader would still lose all that has passed.
-TEST(ClusterClock, AStampKeepsTimeOnlyOnceItIsInTheLog) {
+// The log may reject a command after its timestamp was made. The elapsed time must then still count as
+// unlogged, because a change of leader would lose it.
+TEST(ClusterClock, TimeCountsAsLoggedOnlyOnceTimestampIsInLog) {
   ClusterClock clock({});
   clock.became_leader(at(0));
   const chat::Stamp refused = clock.stamp(at(5000));
@@ -46,7 +47,7 @@ TEST(ClusterClock, AStampKeepsTimeOnlyOnceItIsInTheLog) {
   EXPECT_EQ(clock.unstamped_ms(at(6000)), 0);
 }
 
-TEST(ClusterClock, J16ALeaderAYearAheadStampsWhatTheOthersSay) {
+TEST(ClusterClock, J16LeaderClockOneYearAheadIsOutvoted) {
   ClusterClock clock({});
   clock.own_wall(kToday_ms + kYear_ms, at(0));
   clock.voter_wall(base::NodeId(2), kToday_ms, at(0));
@@ -54,7 +55,7 @@ TEST(ClusterClock, J16ALeaderAYearAheadStampsWhatTheOthersSay) {
   EXPECT_EQ(clock.stamp(at(1000)).wall_unix_ms, kToday_ms + 20 + 1000);
 }
 
-TEST(ClusterClock, J16TwoDaysBackIsOutvotedAsWell) {
+TEST(ClusterClock, J16LeaderClockTwoDaysBehindIsOutvoted) {
   ClusterClock clock({});
   clock.own_wall(kToday_ms - 2LL * 24 * 3600 * 1000, at(0));
   clock.voter_wall(base::NodeId(2), kToday_ms, at(0));
@@ -62,8 +63,9 @@ TEST(ClusterClock, J16TwoDaysBackIsOutvotedAsWell) {
   EXPECT_EQ(clock.stamp(at(0)).wall_unix_ms, kToday_ms);
 }
 
-// One of three nodes is dead: two clocks, of which one is wrong. The log knows which.
-TEST(ClusterClock, J16OfTwoClocksTheOneThatIsBehindTheLogIsNotTaken) {
+// One of three nodes is down, so there are only two clocks, and one of them is wrong. The last wall time in
+// the log decides between them.
+TEST(ClusterClock, J16OfTwoClocksUsesLowerUnlessFarBehindLog) {
   constexpr std::int64_t kTwoDays_ms = 2LL * 24 * 3600 * 1000;
   ClusterClock back({.cluster_time_ms = 500, .wall_unix_ms = kToday_ms});
   back.own_wall(kToday_ms + 1000 - kTwoDays_ms, at(0));
@@ -75,9 +77,9 @@ TEST(ClusterClock, J16OfTwoClocksTheOneThatIsBehindTheLogIsNotTaken) {
   EXPECT_EQ(ahead.stamp(at(0)).wall_unix_ms, kToday_ms + 1000);
 }
 
-// The log is a little further than the right clock, whose last answer was under way for less long than the
-// one before.
-TEST(ClusterClock, J16AnAnswerThatCameLateDoesNotBringInTheClockThatIsAYearAhead) {
+// The voter's second heartbeat response is delayed more than its first, so its correct clock appears to be a
+// few milliseconds behind the log. That must not make the leader use its own clock, which is a year ahead.
+TEST(ClusterClock, J16LateResponseDoesNotSelectClockOneYearAhead) {
   ClusterClock clock({});
   clock.own_wall(kToday_ms + kYear_ms, at(0));
   clock.voter_wall(base::NodeId(2), kToday_ms, at(0));
@@ -87,7 +89,7 @@ TEST(ClusterClock, J16AnAnswerThatCameLateDoesNotBringInTheClockThatIsAYearAhead
   EXPECT_EQ(clock.stamp(at(40)).wall_unix_ms, kToday_ms + 30);
 }
 
-TEST(ClusterClock, AFollowerSaysWhatTheLeaderSaid) {
+TEST(ClusterClock, FollowerUsesLeadersWallTime) {
   ClusterClock clock({});
   clock.own_wall(kToday_ms + kYear_ms, at(0));
   EXPECT_EQ(clock.wall_unix_ms(at(0), false), kToday_ms + kYear_ms);
@@ -96,7 +98,7 @@ TEST(ClusterClock, AFollowerSaysWhatTheLeaderSaid) {
   EXPECT_EQ(clock.wall_unix_ms(at(50), true), kToday_ms + 50) << "a new leader goes on with it";
 }
 
-TEST(StampedEntry, ComesBackAsItWas) {
+TEST(TimestampedEntry, RoundTripsAndRejectsShortInput) {
   const chat::Stamp stamp{.cluster_time_ms = 5, .wall_unix_ms = -7};
   const auto entry = make_stamped_entry(stamp, "body");
   const auto read = read_stamped_entry(entry.view());

@@ -1,4 +1,5 @@
-// A cluster that works: it is founded, elects, takes writes at every node, and survives the loss of nodes.
+// Tests the basic operation of a cluster: it bootstraps, elects a leader, accepts writes at every node, and
+// keeps its data across restarts.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -16,7 +17,7 @@ namespace {
 using parley::testing::wait_until;
 using ::testing::ElementsAre;
 
-TEST(Cluster, OneNodeAloneWorks) {
+TEST(Cluster, SingleNodeServesWritesAndReads) {
   TestCluster cluster(1);
   cluster.start_all();
   EXPECT_EQ(cluster.wait_for_leader(), 1U);
@@ -25,7 +26,7 @@ TEST(Cluster, OneNodeAloneWorks) {
   EXPECT_THAT(cluster.inbox(1, ReadMode::linearizable, anna), ElementsAre("note"));
 }
 
-TEST(Cluster, EveryNodeTakesWritesAndReadsThem) {
+TEST(Cluster, EveryNodeServesWritesAndReads) {
   TestCluster cluster(3);
   cluster.start_all();
   static_cast<void>(cluster.wait_for_leader());
@@ -45,7 +46,7 @@ TEST(Cluster, EveryNodeTakesWritesAndReadsThem) {
   }
 }
 
-TEST(Cluster, AfterAStopOfAllEverythingIsThere) {
+TEST(Cluster, DataSurvivesRestartOfAllNodes) {
   TestCluster cluster(3);
   cluster.start_all();
   static_cast<void>(cluster.wait_for_leader());
@@ -60,9 +61,9 @@ TEST(Cluster, AfterAStopOfAllEverythingIsThere) {
   EXPECT_THAT(cluster.inbox(1, ReadMode::linearizable, anna), ElementsAre("before", "after"));
 }
 
-// Upgraded node by node: what one of them does not know yet is not to be proposed by any.
-TEST(Cluster, ANewCommandIsCommonOnceTheLastNodeKnowsIt) {
-  constexpr std::uint32_t kOlder = 0;  // did not say it
+// During a rolling upgrade, no node may propose a command that some member does not support yet (rule 19).
+TEST(Cluster, NewCommandIsEnabledOnceLastNodeSupportsIt) {
+  constexpr std::uint32_t kOlder = 0;  // An older release leaves this field of its Hello unset.
   bool is_upgraded = false;
   TestCluster cluster(3, [&](ReplicaOptions& options) {
     options.newest_command = options.id == base::NodeId(3) && !is_upgraded ? kOlder : chat::kNewestCommand;
@@ -92,8 +93,8 @@ TEST(Cluster, ANewCommandIsCommonOnceTheLastNodeKnowsIt) {
   EXPECT_EQ(cluster.node(1).status().newest_common_of_heard, chat::kNewestCommand);
 }
 
-// What is acknowledged was synced by a majority before; and under load one sync serves many sends.
-TEST(Cluster, AMajoritySyncsBeforeEveryAcknowledgementAndOneSyncServesMany) {
+// A majority must sync each write before it is acknowledged. Under load, one sync covers several writes.
+TEST(Cluster, MajoritySyncsBeforeAcknowledgementAndWritesShareSyncs) {
   TestCluster cluster(3);
   cluster.use_stalling_disks();
   cluster.start_all();
@@ -126,9 +127,9 @@ TEST(Cluster, AMajoritySyncsBeforeEveryAcknowledgementAndOneSyncServesMany) {
   EXPECT_LT(syncs + syncs / 4, load.acknowledged());
 }
 
-// 1. A machine sleeps, and its monotonic clock with it. 2. It wakes without a network. 3. What it knew before
-// is not told as fresh.
-TEST(Cluster, AfterTheSleepOfItsMachineANodeSaysHowOldItsAnswersAre) {
+// A machine is suspended, which stops its monotonic clock, and resumes without a network. The node must not
+// report its old data as fresh.
+TEST(Cluster, AgeOfStaleReadIncludesTimeMachineWasSuspended) {
   constexpr std::uint32_t kSleep_ms = 8 * 3'600'000;
   std::atomic<std::uint32_t> slept_ms{0};
   TestCluster cluster(3, [&slept_ms](ReplicaOptions& options) {

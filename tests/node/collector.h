@@ -1,5 +1,5 @@
-// Collector: a WatchSink that keeps what it is given, and complains about a position that comes twice or out
-// of order. Owned by: one test, shared with its subscription. Any thread.
+// WatchCollector is a WatchSink that records what a watch delivers. It fails the test if a position is
+// repeated or out of order. Thread-safe.
 #pragma once
 
 #include <gtest/gtest.h>
@@ -14,7 +14,7 @@
 
 namespace parley::node::testing {
 
-// Keeps what it is given; has room for `room` events.
+// Once it holds `capacity` events, the collector reports that it is full, as the sink of a slow client would.
 class Collector final : public WatchSink {
  public:
   explicit Collector(std::size_t room = SIZE_MAX) : room_(room) {}
@@ -79,7 +79,7 @@ class Collector final : public WatchSink {
     const std::scoped_lock lock(mutex_);
     return heartbeats_;
   }
-  // As the last heartbeat said.
+  // This accessor and the next return the values from the latest heartbeat.
   [[nodiscard]] std::optional<std::uint32_t> age_ms() const {
     const std::scoped_lock lock(mutex_);
     return age_ms_;

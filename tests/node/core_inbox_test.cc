@@ -1,4 +1,4 @@
-// When the core thread is woken, and who waits for room.
+// Tests CoreInbox: when it wakes the core thread, and what happens to producers when it is full or closed.
 #include "node/core_inbox.h"
 
 #include <gmock/gmock.h>
@@ -12,7 +12,7 @@ namespace parley::node {
 namespace {
 
 struct CountingThread final : CoreThread {
-  void begin(Turn /*turn*/) override {}
+  void begin(Turn /*iteration*/) override {}
   void wake() override { ++wakes; }
   [[nodiscard]] bool is_this_thread() const override { return is_caller; }
   void end() override {}
@@ -29,7 +29,7 @@ std::vector<std::uint64_t> numbers(const std::deque<CoreEvent>& events) {
   return found;
 }
 
-TEST(CoreInbox, KeepsTheOrderAndWakesOnceForATurn) {
+TEST(CoreInbox, KeepsOrderAndWakesCoreOncePerIteration) {
   CountingThread core;
   CoreInbox inbox(10, core);
   ASSERT_TRUE(inbox.try_push(Persisted{1}));
@@ -40,7 +40,7 @@ TEST(CoreInbox, KeepsTheOrderAndWakesOnceForATurn) {
   EXPECT_EQ(core.wakes, 2);
 }
 
-TEST(CoreInbox, IsBoundedAndCloses) {
+TEST(CoreInbox, RejectsOrBlocksWhenFullAndRejectsWhenClosed) {
   CountingThread core;
   CoreInbox inbox(1, core);
   ASSERT_TRUE(inbox.try_push(Persisted{1}));
@@ -54,7 +54,7 @@ TEST(CoreInbox, IsBoundedAndCloses) {
   EXPECT_FALSE(inbox.try_push(Persisted{5}));
 }
 
-TEST(CoreInbox, TheCoreThreadDoesNotWaitForItself) {
+TEST(CoreInbox, CoreThreadNeverBlocksOnFullInbox) {
   CountingThread core;
   core.is_caller = true;
   CoreInbox inbox(1, core);
@@ -63,7 +63,7 @@ TEST(CoreInbox, TheCoreThreadDoesNotWaitForItself) {
   EXPECT_THAT(numbers(inbox.take()), ::testing::ElementsAre(1, 2));
 }
 
-TEST(CoreInbox, AtItsEndWhatWasAppliedIsDoneAndWhatWaitedIsRefused) {
+TEST(CoreInbox, CloseCompletesAppliedWritesAndFailsQueuedWrites) {
   CountingThread core;
   CoreInbox inbox(10, core);
   std::vector<bool> are_done;

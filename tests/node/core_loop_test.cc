@@ -1,4 +1,5 @@
-// CoreLoop by hand: its events one by one, a world that does as the test says, no thread and no clock.
+// Tests CoreLoop without threads or a clock. Each test passes in the events and the time, and controls the
+// rest of the node through FakePorts.
 #include "node/core_loop.h"
 
 #include <gmock/gmock.h>
@@ -17,7 +18,7 @@ using ::testing::Not;
 using ::testing::Pair;
 using ::testing::SizeIs;
 
-// Keeps what it is given; what is sent to a peer without a link is gone.
+// Records what the core loop does. While `has_links` is false, sending to a peer fails.
 class FakePorts final : public CorePorts {
  public:
   [[nodiscard]] bool send(base::NodeId to, PeerMessage message) override {
@@ -72,7 +73,7 @@ class FakePorts final : public CorePorts {
     }
     return true;
   }
-  void founded(const raft::Founding& /*founding*/) override { is_founded = true; }
+  void founded(const raft::Founding& /*record*/) override { is_founded = true; }
   void removed() override {}
   void begin_anew() override {}
   [[nodiscard]] bool remember(const std::vector<raft::StoredPlace>&) override { return true; }
@@ -100,11 +101,13 @@ class FakePorts final : public CorePorts {
   std::vector<ApplyItem> applied;
   std::size_t answered_reads = 0;
   std::vector<base::NodeId> offered;
-  std::vector<std::pair<std::uint32_t, std::uint32_t>> told_of;  // who wants to join, who was told
-  raft::Index too_old;
+  // Pairs of the joining node's id and the id of the node to which its request was forwarded.
+  std::vector<std::pair<std::uint32_t, std::uint32_t>> told_of;
+  raft::Index too_old;  // The index up to which the log's retention limits allow compaction.
   raft::Index compacted;
   std::vector<base::Position> given_up;
-  std::vector<std::pair<std::uint32_t, bool>> reported;  // to whom, and whether it was asked for its own
+  // For each state hash sent: the recipient's id, and whether its hash was requested in return.
+  std::vector<std::pair<std::uint32_t, bool>> reported;
   NodeStatus status;
 };
 
@@ -121,7 +124,7 @@ class CoreLoopTest : public ::testing::Test {
                                 .peer_protocol = kPeerProtocol},
                       .is_admitted = true};
   }
-  // `id` leads `term`, and says so.
+  // Returns a message from node `id` as the leader of `term`. The default is a heartbeat.
   [[nodiscard]] static CoreEvent word_of_leader(std::uint32_t id, std::uint64_t term,
                                                 raft::MessageBody body = raft::HeartbeatRequest{}) {
     PeerSaid said{.from = member(id), .messages = {}, .place = {}};
@@ -130,7 +133,7 @@ class CoreLoopTest : public ::testing::Test {
     return said;
   }
   void turn(std::deque<CoreEvent> events = {}) {
-    now_ += std::chrono::milliseconds(20);  // each turn ticks
+    now_ += std::chrono::milliseconds(20);  // One tick per iteration.
     loop_.turn(std::move(events), now_);
   }
   void found_cluster() {
@@ -163,9 +166,10 @@ class CoreLoopTest : public ::testing::Test {
                  now_};
 };
 
-// A peer's Hello, its only one, is heard just before the link to it takes messages. Under load the founder's
-// next step came in between, the offer was dropped, and a cluster without leader waited for ever.
-TEST_F(CoreLoopTest, EntryOneIsOfferedUntilALinkTakesIt) {
+// A peer sends its Hello only once, and the Hello can arrive just before the link to that peer accepts
+// messages. If entry 1 is offered in that interval, the offer must be repeated. Otherwise the cluster would
+// never get a leader.
+TEST_F(CoreLoopTest, RetriesBootstrapOfferUntilLinkAcceptsIt) {
   found_cluster();
   turn();
   turn();
@@ -179,9 +183,9 @@ TEST_F(CoreLoopTest, EntryOneIsOfferedUntilALinkTakesIt) {
   EXPECT_EQ(ports_.offered, once);
 }
 
-// A node without a log has reached this one alone. The others said Hello before there was a cluster, and may
-// never do so again.
-TEST_F(CoreLoopTest, WhoeverLeadsIsToldOfANodeThatIsToBeTakenIn) {
+// Node 4 has an empty log and has reached only this node, which must forward its join request to the leader.
+// Nodes 2 and 3 sent their Hellos before the bootstrap, and may never send another.
+TEST_F(CoreLoopTest, ForwardsJoinRequestToEachNewLeader) {
   found_cluster();
   ports_.has_links = true;
   std::deque<CoreEvent> events;
@@ -189,7 +193,8 @@ TEST_F(CoreLoopTest, WhoeverLeadsIsToldOfANodeThatIsToBeTakenIn) {
   events.emplace_back(HelloHeard{.hello = {.self = member(4), .peer_address = "d:1"}, .is_admitted = false});
   turn(std::move(events));
   ASSERT_THAT(ports_.told_of, Contains(Pair(4U, 2U)));
-  // It is a member now, says nothing more, and waits; then another leads, who does not know where it is.
+  // Node 4 becomes a learner and sends no further Hello. Node 3 then becomes the leader, and does not know
+  // node 4's address.
   const raft::Configuration members{.voters = {member(1), member(2), member(3)}, .learners = {member(4)}};
   events.clear();
   events.push_back(
@@ -211,8 +216,8 @@ TEST_F(CoreLoopTest, WhoeverLeadsIsToldOfANodeThatIsToBeTakenIn) {
   EXPECT_THAT(ports_.told_of, Contains(Pair(4U, 3U)));
 }
 
-// Rule 10: a leader that hangs closes no connection.
-TEST_F(CoreLoopTest, ALeaderThatIsSilentForTenTicksIsReplaced) {
+// Rule 10: a leader that hangs does not close its connections, so followers must react to its silence.
+TEST_F(CoreLoopTest, CampaignsAfterTenTicksWithoutDataFromLeader) {
   found_cluster();
   for (int words = 0; words < 3; ++words) {
     std::deque<CoreEvent> events;
@@ -230,7 +235,8 @@ TEST_F(CoreLoopTest, ALeaderThatIsSilentForTenTicksIsReplaced) {
   EXPECT_EQ(loop_.core().role(), raft::Role::pre_candidate);
 }
 
-TEST_F(CoreLoopTest, ALeaderWhoseBytesStillComeHasTheWholeElectionTimeout) {
+// An event without messages means that bytes have arrived from the peer, but no complete message yet.
+TEST_F(CoreLoopTest, DoesNotCampaignEarlyWhileBytesArriveFromLeader) {
   found_cluster();
   for (int ticks = 0; ticks < 14; ++ticks) {
     std::deque<CoreEvent> events;
@@ -240,8 +246,9 @@ TEST_F(CoreLoopTest, ALeaderWhoseBytesStillComeHasTheWholeElectionTimeout) {
   EXPECT_EQ(loop_.core().leader(), member(2));
 }
 
-// Many at once cost a follower less, and nobody waits for them.
-TEST_F(CoreLoopTest, AFollowerAppliesAtOnceOnlyWhereSomebodyWatches) {
+// Applying entries in larger batches is cheaper. A follower may delay them briefly if no client is waiting
+// for them.
+TEST_F(CoreLoopTest, FollowerDefersApplyingUnlessItHasWatchers) {
   found_cluster();
   std::uint64_t last = 1;
   const auto commit_one = [&] {
@@ -273,8 +280,9 @@ TEST_F(CoreLoopTest, AFollowerAppliesAtOnceOnlyWhereSomebodyWatches) {
   EXPECT_THAT(ports_.applied, SizeIs(5));
 }
 
-// Nobody here was started with its list, and whom that names besides is gone.
-TEST_F(CoreLoopTest, AMemberThatLostItsLogIsKnownByItsAddress) {
+// Node 3 was wiped. Its `--cluster` list differs from this node's, and names only one other node, which no
+// longer exists. So only its id and address show that it belongs to this cluster.
+TEST_F(CoreLoopTest, RecognizesWipedMemberByItsAddress) {
   found_cluster();
   ports_.has_links = true;
   const auto hello_of_wiped = [](const std::string& address) {
@@ -299,7 +307,8 @@ TEST_F(CoreLoopTest, AMemberThatLostItsLogIsKnownByItsAddress) {
   EXPECT_THAT(ports_.told_of, Contains(Pair(3U, 2U)));
 }
 
-// Rule 13. All that a node has is known to have come to entry 40.
+// Tests the comparison of state hashes (rule 13). All hashes refer to entry 40. Node 3 runs an older release
+// that does not support the comparison.
 class ACoreLoopThatCompares : public CoreLoopTest {
  protected:
   ACoreLoopThatCompares() {
@@ -330,7 +339,7 @@ class ACoreLoopThatCompares : public CoreLoopTest {
   }
 };
 
-TEST_F(ACoreLoopThatCompares, GivesUpItsStateOnceIfTwoOthersHaveAnother) {
+TEST_F(ACoreLoopThatCompares, DiscardsStateOnceIfMajorityHasOtherHash) {
   hear(2, 7);
   hear(3, 7);
   EXPECT_THAT(ports_.given_up, IsEmpty()) << "it has not come as far yet";
@@ -343,7 +352,7 @@ TEST_F(ACoreLoopThatCompares, GivesUpItsStateOnceIfTwoOthersHaveAnother) {
   EXPECT_EQ(ports_.status.differing_nodes, 1U);
 }
 
-TEST_F(ACoreLoopThatCompares, RaisesAnAlarmAndNoMoreWhereNoMajorityAgrees) {
+TEST_F(ACoreLoopThatCompares, OnlyRaisesAlarmWithoutMajority) {
   count(8);
   hear(2, 7);
   now_ += std::chrono::seconds(1);
@@ -360,7 +369,7 @@ TEST_F(ACoreLoopThatCompares, RaisesAnAlarmAndNoMoreWhereNoMajorityAgrees) {
   EXPECT_EQ(ports_.status.differing_nodes, 1U);
 }
 
-TEST_F(ACoreLoopThatCompares, TellsWhoKnowsTheMessageUntilItHasHeardOfIt) {
+TEST_F(ACoreLoopThatCompares, ResendsHashToSupportingPeersUntilTheyReport) {
   using ::testing::ElementsAre;
   count(8);
   EXPECT_THAT(ports_.reported, ElementsAre(Pair(2U, true))) << "node 3 runs an older release";
@@ -373,8 +382,9 @@ TEST_F(ACoreLoopThatCompares, TellsWhoKnowsTheMessageUntilItHasHeardOfIt) {
   EXPECT_THAT(ports_.reported, ElementsAre(Pair(2U, true), Pair(2U, true), Pair(2U, false)));
 }
 
-// The release before cannot read a compacted log, and people may go back to it until all nodes are upgraded.
-TEST(CoreLoopWithALongLog, KeepsItWholeUntilTheLastNodeIsUpgraded) {
+// The older release cannot read a compacted log, and an operator may downgrade to it until all nodes are
+// upgraded.
+TEST(CoreLoopCompaction, WaitsUntilAllNodesAreUpgraded) {
   const raft::Founding founding{.configuration = {.voters = {member(1), member(2), member(3)}},
                                 .cluster_id = {{7}},
                                 .state_seed = std::string(32, 's')};
@@ -409,7 +419,8 @@ TEST(CoreLoopWithALongLog, KeepsItWholeUntilTheLastNodeIsUpgraded) {
   EXPECT_EQ(ports.compacted, first);
 }
 
-// A cluster of this node alone, whose disk stores what it takes between two turns.
+// Runs the core loop of a single-node cluster. A batch that the disk accepts is durable by the next
+// iteration.
 class FullQueuesOfACoreLoop : public ::testing::Test {
  protected:
   explicit FullQueuesOfACoreLoop(const raft::FlowConfig& flow = {}) : flow_(flow) {
@@ -418,7 +429,7 @@ class FullQueuesOfACoreLoop : public ::testing::Test {
     }
     before_ = ports_.applied.size();
   }
-  // Each turn ticks, and hears what has been stored.
+  // Runs one iteration, which advances the time by one tick and reports the latest batch as persisted.
   void turn(std::deque<CoreEvent> events = {}) {
     now_ += std::chrono::milliseconds(20);
     if (told_ != ports_.last_batch) {
@@ -445,7 +456,8 @@ class FullQueuesOfACoreLoop : public ::testing::Test {
         .place = {}});
     turn(std::move(events));
   }
-  // All of them, each with its writer, in order and without a gap.
+  // Expects that exactly `writes` entries were passed on for applying since the set-up, each with its writer,
+  // and that all entries were passed on in order and without gaps.
   void expect_applied_since(std::size_t writes) {
     ASSERT_EQ(ports_.applied.size(), before_ + writes);
     for (std::size_t i = 0; i < ports_.applied.size(); ++i) {
@@ -454,7 +466,7 @@ class FullQueuesOfACoreLoop : public ::testing::Test {
     }
   }
 
-  static constexpr std::size_t kWrites = 3;  // fewer turns than a stalled disk is given
+  static constexpr std::size_t kWrites = 3;  // So few that the disk does not yet count as stalled.
 
   const raft::FlowConfig flow_;
   SteadyTime now_{std::chrono::hours(1)};
@@ -475,7 +487,7 @@ class FullQueuesOfACoreLoop : public ::testing::Test {
                  now_};
 };
 
-TEST_F(FullQueuesOfACoreLoop, WhatTheDiskHasNoRoomForIsOfferedAgainInOrder) {
+TEST_F(FullQueuesOfACoreLoop, ResubmitsBatchesInOrderAfterDiskQueueWasFull) {
   ASSERT_GT(before_, 0U) << "it leads";
   ports_.disk_has_room = false;
   for (std::size_t i = 0; i < kWrites; ++i) {
@@ -499,7 +511,7 @@ TEST_F(FullQueuesOfACoreLoop, WhatTheDiskHasNoRoomForIsOfferedAgainInOrder) {
   EXPECT_EQ(entries, ports_.applied.size());
 }
 
-TEST_F(FullQueuesOfACoreLoop, WhatTheApplyThreadHasNoRoomForIsOfferedAgainInOrder) {
+TEST_F(FullQueuesOfACoreLoop, ResubmitsEntriesAndReadsInOrderAfterApplyQueueWasFull) {
   ASSERT_GT(before_, 0U) << "it leads";
   ports_.apply_has_room = false;
   for (std::size_t i = 0; i < kWrites; ++i) {
@@ -521,9 +533,9 @@ TEST_F(FullQueuesOfACoreLoop, WhatTheApplyThreadHasNoRoomForIsOfferedAgainInOrde
   expect_applied_since(kWrites + 1);
 }
 
-// J16: none lives for ever. Cluster time that no entry has kept is lost with the leader, and in a quiet
-// cluster nothing but this makes entries.
-TEST_F(FullQueuesOfACoreLoop, TimeThatPassesQuietlyIsKeptInTheLogWhileSomethingIsToExpire) {
+// J16: everything that has an expiry must eventually expire. Cluster time that no entry records is lost when
+// the leader changes. An idle cluster has no other entries, so the leader must propose a Tick every hour.
+TEST_F(FullQueuesOfACoreLoop, IdleLeaderLogsClusterTimeHourlyWhileExpiryIsPending) {
   ASSERT_GT(before_, 0U) << "it leads";
   now_ += std::chrono::hours(3);
   for (int i = 0; i < 5; ++i) {
@@ -550,7 +562,7 @@ TEST_F(FullQueuesOfACoreLoop, TimeThatPassesQuietlyIsKeptInTheLogWhileSomethingI
   }
 }
 
-TEST_F(FullQueuesOfACoreLoop, AllCompareTheirStatesOnceADay) {
+TEST_F(FullQueuesOfACoreLoop, ProposesStateComparisonOncePerDay) {
   ASSERT_GT(before_, 0U) << "it leads";
   const auto is_comparison = [](const ApplyItem& item) {
     const auto stamped = read_stamped_entry(item.entry.data.view());
@@ -566,14 +578,14 @@ TEST_F(FullQueuesOfACoreLoop, AllCompareTheirStatesOnceADay) {
   }
 }
 
-// Its log takes no entry while another waits for the disk.
+// The log of this core loop rejects proposals while an earlier entry is uncommitted.
 class ACoreLoopOfOneEntryAtATime : public FullQueuesOfACoreLoop {
  protected:
   ACoreLoopOfOneEntryAtATime() : FullQueuesOfACoreLoop({.max_uncommitted_bytes = 1}) {}
 };
 
-// J16: one that was refused has kept no time, and the next would come an hour later.
-TEST_F(ACoreLoopOfOneEntryAtATime, ATickThatWasRefusedIsProposedAgain) {
+// J16: a rejected Tick records no cluster time. It must be proposed again soon, and not an hour later.
+TEST_F(ACoreLoopOfOneEntryAtATime, ProposesRejectedTickAgain) {
   ASSERT_GT(before_, 0U) << "it leads";
   progress_.next_expiry_ms = std::int64_t{30} * 24 * 3600 * 1000;
   ports_.disk_has_room = false;

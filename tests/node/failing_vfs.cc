@@ -20,7 +20,7 @@ struct FailingVfs::State {
 
 namespace {
 
-// SQLite gives each file szOsFile bytes: ours in front, the real VFS's behind.
+// SQLite allocates szOsFile bytes for each file. They hold a ShimFile, followed by the real VFS's file.
 struct ShimFile {
   sqlite3_file base;
   std::atomic<bool>* is_full;

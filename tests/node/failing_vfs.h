@@ -1,5 +1,5 @@
-// FailingVfs: SQLite's default VFS with a switch: from then on nothing more can be written (SQLITE_FULL), as
-// on a full disk. Owned by: one test; registered with SQLite as long as it lives. Any thread.
+// FailingVfs wraps SQLite's default VFS to simulate a full disk. After set_full(true), every write fails with
+// SQLITE_FULL. The VFS is registered with SQLite under `name` for the lifetime of the object. Thread-safe.
 #pragma once
 
 #include <memory>

@@ -1,5 +1,5 @@
-// Nodes are killed, cut off and filled up under load: nothing acknowledged is lost or doubled, and every node
-// shows one order. The names say which line of the safety list each test is.
+// Kills nodes, partitions them, and stalls or fills their disks, mostly under load. No acknowledged write may
+// be lost or duplicated, and all nodes must show the same order. Ids such as J1 refer to tests/scenarios.md.
 #include <fmt/format.h>
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -32,8 +32,9 @@ std::vector<Replica*> replicas(TestCluster& cluster) {
   return nodes;
 }
 
-// What is wrong with `inbox`, as the history of what the clients were told: every acknowledged message once,
-// each client's in its own order.
+// Returns a description of each way in which `inbox` contradicts the clients' histories. No message may
+// appear twice, and each client's acknowledged messages must all appear, in the order in which they were
+// sent.
 std::vector<std::string> problems_of(const std::vector<std::string>& inbox,
                                      const std::vector<ClientHistory>& histories) {
   std::vector<std::string> problems;
@@ -89,7 +90,7 @@ void wait_for_more(const Load& load, std::uint64_t more) {
       << "the cluster takes no writes";
 }
 
-// All nodes run and are of the cluster, and a leader leads: a user of theirs.
+// Starts all nodes, creates a user, and waits until every node has applied that write.
 TestUser begin(TestCluster& cluster) {
   cluster.start_all();
   static_cast<void>(cluster.wait_for_leader());
@@ -98,12 +99,12 @@ TestUser begin(TestCluster& cluster) {
   return anna;
 }
 
-// As in use: for tests that wait until it is said.
+// Restores the production timeout, for tests that expect requests to be refused for lack of a leader.
 void say_soon_that_nobody_leads(ReplicaOptions& options) {
   options.limits.no_leader_answer = ReplicaLimits().no_leader_answer;
 }
 
-// Nodes that the load is taken from before they are killed, and given back to.
+// The next two functions kill and start nodes, and make sure that `load` uses only running nodes.
 void kill(TestCluster& cluster, Load& load, const std::vector<std::uint32_t>& ids) {
   for (const std::uint32_t id : ids) {
     load.set_node(id - 1, nullptr);
@@ -119,7 +120,7 @@ void start(TestCluster& cluster, Load& load, const std::vector<std::uint32_t>& i
   }
 }
 
-TEST(Failover, AKilledLeaderUnderLoadLosesAndDoublesNothing) {
+TEST(Failover, KillingLeaderUnderLoadLosesAndDuplicatesNothing) {
   TestCluster cluster(3);
   const TestUser anna = begin(cluster);
   Load load(replicas(cluster), anna, 6);
@@ -136,7 +137,7 @@ TEST(Failover, AKilledLeaderUnderLoadLosesAndDoublesNothing) {
   expect_exactly_once(cluster, load, anna);
 }
 
-TEST(Failover, AnyTwoOfFiveMayDie) {
+TEST(Failover, SurvivesLossOfTwoOfFiveNodes) {
   TestCluster cluster(5);
   const TestUser anna = begin(cluster);
   Load load(replicas(cluster), anna, 6);
@@ -164,13 +165,14 @@ TEST(Failover, AllKilledAtOnceAndBack) {
   expect_exactly_once(cluster, load, anna);
 }
 
-TEST(Failover, ALeaderInAMinorityAcknowledgesNothingAndItsWritesHappenOnceOrNever) {
+TEST(Failover, IsolatedLeaderAcknowledgesNothingAndRetryAppliesOnce) {
   TestCluster cluster(3, say_soon_that_nobody_leads);
   const TestUser anna = begin(cluster);
   const auto cut_off = cluster.message(anna, anna, "into the void");
   std::uint32_t leader = 0;
   WriteResult result = std::unexpected(base::Error{});
-  // Now and then the write comes too late: the leader has stepped down, and refuses. Then nothing happened.
+  // Sometimes the isolated leader steps down before the write arrives, and refuses it. The write then has no
+  // effect, and the test tries again.
   ASSERT_TRUE(wait_until([&] {
     cluster.network().heal();
     leader = cluster.wait_for_leader();
@@ -186,7 +188,7 @@ TEST(Failover, ALeaderInAMinorityAcknowledgesNothingAndItsWritesHappenOnceOrNeve
   const auto stale = cluster.read(leader, ReadMode::stale, [](chat::Reader&) {});
   ASSERT_TRUE(stale);
   EXPECT_GE(stale->age_ms.value_or(0), 2000U);
-  // The majority goes on.
+  // The majority still accepts writes.
   const std::uint32_t other = cluster.other_than(leader);
   const auto meanwhile = cluster.write_until_known(other, cluster.message(anna, anna, "meanwhile"));
   EXPECT_TRUE(meanwhile && meanwhile->verdict == chat::Verdict::done);
@@ -210,7 +212,7 @@ TEST(Failover, TwoOfThreeDeadStaleReadsWorkAndWritesAreRefused) {
   cluster.kill(3);
   EXPECT_TRUE(wait_until([&] { return !cluster.node(1).status().writable; }));
   EXPECT_THAT(cluster.inbox(1, ReadMode::stale, anna), ElementsAre("note"));
-  // Until it has stepped down, a leader takes writes, and their outcome is unknown.
+  // Wait until the leader has stepped down. Before that, it accepts writes, and their outcome is unknown.
   EXPECT_TRUE(wait_until([&] {
     return cluster.node(1).status().trouble == "no leader: a majority of the nodes cannot be reached";
   }));
@@ -223,20 +225,22 @@ TEST(Failover, TwoOfThreeDeadStaleReadsWorkAndWritesAreRefused) {
   EXPECT_THAT(cluster.inbox(2, ReadMode::linearizable, anna), ElementsAre("note", "back"));
 }
 
-// It has no data, and the cluster knows another of its id.
+// Returns whether the peers reject wiped node `id`, because its earlier incarnation is still a member.
 bool is_refused_for_now(TestCluster& cluster, std::uint32_t id) {
   return cluster.node(id).status().trouble.contains(fmt::format("a node {} is a member already", id));
 }
 
-// As it knows itself.
+// Returns whether node `id` reports itself as a healthy voter.
 bool votes(TestCluster& cluster, std::uint32_t id) {
   return std::ranges::any_of(cluster.node(id).status().nodes, [&](const PeerView& node) {
     return node.id.value() == id && node.is_voter && node.healthy;
   });
 }
 
-// J1: A acknowledges X on {A, C}, B lags; C's disk is wiped and C starts again with the same command line.
-// It does not vote as the one that knew X. Once a majority that knows it leads, it is taken in anew.
+// J1: message X is stored on the leader and on one follower, while the other follower lags. The leader is
+// killed, and the first follower is wiped and restarted with the same options. It must not vote in place of
+// its old incarnation, because the lagging node could then be elected without X. It joins as a new member
+// once the old leader is back.
 TEST(Failover, J1AWipedNodeDoesNotVoteAndNothingIsLost) {
   TestCluster cluster(3);
   const TestUser anna = begin(cluster);
@@ -260,7 +264,7 @@ TEST(Failover, J1AWipedNodeDoesNotVoteAndNothingIsLost) {
   EXPECT_THAT(cluster.inbox(wiped, ReadMode::linearizable, anna), ElementsAre("X", "Y"));
 }
 
-TEST(Failover, J1ANodeComesBackWhenOnlyTheLogIsGone) {
+TEST(Failover, J1NodeRejoinsAfterLosingOnlyItsLog) {
   TestCluster cluster(3);
   const TestUser anna = begin(cluster);
   ASSERT_TRUE(cluster.write(1, cluster.message(anna, anna, "X")));
@@ -273,9 +277,9 @@ TEST(Failover, J1ANodeComesBackWhenOnlyTheLogIsGone) {
   EXPECT_THAT(cluster.inbox(3, ReadMode::linearizable, anna), ElementsAre("X", "Y"));
 }
 
-// J1: the founder is wiped after one node has stored entry 1, while the third has not: the wiped one hears
-// "no state" from it, and still founds no second cluster.
-TEST(Failover, J1TheFounderIsWipedAfterOneNodeHasStoredEntryOne) {
+// J1: node 1 bootstraps the cluster and is wiped after node 2 has stored entry 1, but before node 3 has. Node
+// 3 still reports an empty log, yet node 1 must not bootstrap a second cluster.
+TEST(Failover, J1WipedBootstrapNodeDoesNotBootstrapSecondCluster) {
   StallingDisk slow;
   TestCluster cluster(3);
   cluster.set_disk(3, slow);
@@ -301,7 +305,7 @@ TEST(Failover, J1TheFounderIsWipedAfterOneNodeHasStoredEntryOne) {
   EXPECT_EQ(cluster.node(1).status().cluster_id, founded);
 }
 
-TEST(Failover, J1OneNodeMissingEverybodyWaitsAndSaysForWhom) {
+TEST(Failover, J1BootstrapWaitsForMissingNodeAndReportsIt) {
   TestCluster cluster(3);
   cluster.start(1);
   cluster.start(2);
@@ -313,7 +317,7 @@ TEST(Failover, J1OneNodeMissingEverybodyWaitsAndSaysForWhom) {
   static_cast<void>(cluster.wait_for_leader());
 }
 
-TEST(Failover, J1ListsThatDifferFoundNothingAndAreNamed) {
+TEST(Failover, J1DifferentClusterListsPreventBootstrapAndAreReported) {
   TestCluster cluster(2);
   auto other = cluster.list();
   other[0].peer_address = "elsewhere:1";
@@ -325,8 +329,7 @@ TEST(Failover, J1ListsThatDifferFoundNothingAndAreNamed) {
   })) << cluster.node(1).status().trouble;
 }
 
-// J20: all addresses change between a stop and a start.
-TEST(Failover, J20AClusterWhoseAddressesAllChangedMeetsAgain) {
+TEST(Failover, J20ClusterReconnectsAfterAllAddressesChange) {
   TestCluster cluster(3);
   const TestUser anna = begin(cluster);
   ASSERT_TRUE(cluster.write(1, cluster.message(anna, anna, "old address")));
@@ -347,8 +350,8 @@ TEST(Failover, J20AClusterWhoseAddressesAllChangedMeetsAgain) {
   }));
 }
 
-// J4: logged out at one node, token used at another right after.
-TEST(Failover, J4ASessionEndedAtOneNodeIsEndedAtAll) {
+// J4: a session is checked at every node immediately after its login, and again after its logout.
+TEST(Failover, J4LogoutAtOneNodeTakesEffectAtAllNodes) {
   TestCluster cluster(3);
   cluster.start_all();
   static_cast<void>(cluster.wait_for_leader());
@@ -377,12 +380,12 @@ TEST(Failover, J4ASessionEndedAtOneNodeIsEndedAtAll) {
   }
 }
 
-// J16: the leader's wall clock jumps a year ahead, then two days back: honest clients go on, nobody is logged
-// out, and an id of next year stays refused.
-TEST(Failover, J16TheLeadersClockJumpsAndHonestClientsGoOn) {
+// J16: the leader's wall clock jumps a year ahead, and later two days back. Clients with correct clocks can
+// still write, their session does not expire, and a request id dated next year is still refused.
+TEST(Failover, J16JumpOfLeadersClockDoesNotAffectClients) {
   constexpr std::int64_t kDay_ms = 24LL * 3600 * 1000;
   std::map<std::uint32_t, std::atomic<std::int64_t>> offsets_ms;
-  std::map<std::uint32_t, std::atomic<int>> looks;  // at the clock, by its node
+  std::map<std::uint32_t, std::atomic<int>> looks;  // How often each node has read its wall clock.
   for (std::uint32_t id = 1; id <= 3; ++id) {
     offsets_ms[id] = 0;
     looks[id] = 0;
@@ -419,7 +422,8 @@ TEST(Failover, J16TheLeadersClockJumpsAndHonestClientsGoOn) {
   EXPECT_EQ(cluster.inbox(1, ReadMode::linearizable, anna), sent);
 }
 
-// J19, J3: the leader's state.db runs full: another leads, nothing is lost, the full node serves stale reads.
+// J19, J3: the disk of the leader's state fills up. Another node takes over, no write is lost, and the full
+// node still serves stale reads.
 TEST(Failover, J19AFullStateHandsOverAndServesStaleReads) {
   std::map<std::uint32_t, std::unique_ptr<FailingVfs>> disks;
   for (std::uint32_t id = 1; id <= 3; ++id) {
@@ -449,7 +453,7 @@ TEST(Failover, J19AFullStateHandsOverAndServesStaleReads) {
   const auto linearizable = cluster.read(full, ReadMode::linearizable, [](chat::Reader&) {});
   ASSERT_FALSE(linearizable);
   EXPECT_EQ(linearizable.error().code, base::Code::unavailable);
-  // It still forwards writes.
+  // The full node still forwards writes.
   const auto forwarded = cluster.write(full, cluster.message(anna, anna, "through the full node"));
   EXPECT_TRUE(forwarded && forwarded->verdict == chat::Verdict::done);
   disks.at(full)->set_full(false);
@@ -458,7 +462,7 @@ TEST(Failover, J19AFullStateHandsOverAndServesStaleReads) {
   load.stop();
   cluster.wait_until_equal();
   expect_exactly_once(cluster, load, anna);
-  // No event twice, none missing, on the full node as on the others.
+  // Every watch must have received each event exactly once, including the watch on the full node.
   const std::vector<std::string> inbox = cluster.inbox(1, ReadMode::linearizable, anna);
   for (const auto& [id, sink] : seen) {
     EXPECT_TRUE(wait_until([&] { return sink->count() >= inbox.size(); })) << "node " << id;
@@ -466,19 +470,19 @@ TEST(Failover, J19AFullStateHandsOverAndServesStaleReads) {
   }
 }
 
-// The checker is proven by planted bugs: the same message applied twice, lost, out of order.
-TEST(Failover, ThePlantedApplyTwiceIsCaught) {
+// Uses planted bugs to prove that find_violations() detects duplicated, lost and reordered messages.
+TEST(Failover, CheckerDetectsDuplicatedLostAndReorderedMessages) {
   TestCluster cluster(1);
   const TestUser anna = begin(cluster);
   const std::vector<ClientHistory> told = {{.acknowledged = {"0:0", "0:1"}}};
   ASSERT_TRUE(cluster.write(1, cluster.message(anna, anna, "0:0")));
   const auto second = cluster.message(anna, anna, "0:1");
-  // With its request_id a retry changes nothing, as often as it comes.
+  // Retries with the same request id have no further effect.
   for (int retry = 0; retry < 3; ++retry) {
     ASSERT_TRUE(cluster.write(1, second));
   }
   EXPECT_THAT(problems_of(cluster.inbox(1, ReadMode::linearizable, anna), told), IsEmpty());
-  // The plant: a retry that forgot its request_id.
+  // The planted bug is a retry with a new request id.
   auto forgot = second;
   forgot.request = cluster.new_request();
   ASSERT_TRUE(cluster.write(1, forgot));
@@ -488,8 +492,9 @@ TEST(Failover, ThePlantedApplyTwiceIsCaught) {
   EXPECT_THAT(problems_of({"0:1", "0:0"}, told), ElementsAre("0:1 is out of order"));
 }
 
-// Reads at every node while leaders die: each sees every message that was acknowledged before it began. The
-// count of the reads that did not.
+// Reads at all nodes under load for `time`. If `with_kills` is set, it also kills and restarts the leader
+// repeatedly. Returns the number of reads that saw fewer messages than had been acknowledged before the read
+// began.
 std::uint64_t count_late_reads(TestCluster& cluster, ReadMode mode, std::chrono::milliseconds time,
                                bool with_kills) {
   const TestUser anna = cluster.make_user(cluster.wait_for_leader(), "anna");
@@ -497,7 +502,7 @@ std::uint64_t count_late_reads(TestCluster& cluster, ReadMode mode, std::chrono:
   wait_for_more(load, 20);
   std::atomic<std::uint64_t> late{0};
   std::atomic<bool> is_over{false};
-  std::mutex nodes_mutex;  // held while a node is asked or replaced
+  std::mutex nodes_mutex;  // Held while a read is submitted to a node or a node is replaced.
   std::vector<Replica*> nodes = replicas(cluster);
   const auto read_on = [&] {
     for (std::size_t round = 0; !is_over; ++round) {
@@ -513,7 +518,7 @@ std::uint64_t count_late_reads(TestCluster& cluster, ReadMode mode, std::chrono:
         node->read(
             mode, std::chrono::steady_clock::now() + std::chrono::seconds(5),
             [promise, before, account = anna.account](base::Result<chat::Reader*> reader, const AsOf&) {
-              // What was not answered says nothing.
+              // A failed read does not count as outdated.
               promise->set_value(reader ? count_messages(**reader, account) : before);
             });
       }
@@ -530,7 +535,8 @@ std::uint64_t count_late_reads(TestCluster& cluster, ReadMode mode, std::chrono:
       }
       return threads;
     }();
-    // One that must come is given longer: on a busy machine the readers may not have had a turn.
+    // With stale reads, the test expects an outdated read. It waits up to 30 s longer for the first one,
+    // because the reader threads may get little time on a busy machine.
     const auto end = std::chrono::steady_clock::now() + time;
     const auto last = end + std::chrono::seconds(mode == ReadMode::stale ? 30 : 0);
     for (auto now = std::chrono::steady_clock::now(); now < end || (late == 0 && now < last);
@@ -556,15 +562,16 @@ std::uint64_t count_late_reads(TestCluster& cluster, ReadMode mode, std::chrono:
   return late;
 }
 
-TEST(Failover, LinearizableReadsAtEveryNodeSeeWhatWasAcknowledgedBefore) {
+TEST(Failover, LinearizableReadsSeeAcknowledgedWritesWhileLeadersDie) {
   TestCluster cluster(3);
   cluster.start_all();
   static_cast<void>(cluster.wait_for_leader());
   EXPECT_EQ(count_late_reads(cluster, ReadMode::linearizable, std::chrono::seconds(3), true), 0U);
 }
 
-// The same check with the barrier left out, on nodes of which one hears nothing: it must complain.
-TEST(Failover, ThePlantedStaleReadIsCaught) {
+// Proves that the previous test can fail. With stale reads and an isolated node, the check must find outdated
+// reads.
+TEST(Failover, CheckerDetectsStaleReads) {
   TestCluster cluster(3, say_soon_that_nobody_leads);
   cluster.start_all();
   const std::uint32_t leader = cluster.wait_for_leader();
@@ -573,9 +580,9 @@ TEST(Failover, ThePlantedStaleReadIsCaught) {
   EXPECT_GT(count_late_reads(cluster, ReadMode::stale, std::chrono::milliseconds(500), false), 0U);
 }
 
-// H2, rule 11: the leader sits in fdatasync. It leaves, another leads, nothing is lost, and it may lead again
-// later.
-TEST(Failover, H2ALeaderWhoseDiskStallsStepsAside) {
+// H2, rule 11: the leader blocks in fdatasync. Another node takes over, no write is lost, and the old leader
+// becomes healthy again when its disk recovers.
+TEST(Failover, H2LeaderWithStalledDiskHandsOver) {
   TestCluster cluster(3);
   cluster.use_stalling_disks();
   const TestUser anna = begin(cluster);
@@ -594,8 +601,8 @@ TEST(Failover, H2ALeaderWhoseDiskStallsStepsAside) {
   expect_exactly_once(cluster, load, anna);
 }
 
-// J3: the followers commit before the leader's own disk has written; the leader is killed, and has applied
-// nothing of it.
+// J3: the followers commit an entry that the leader's stalled disk has not stored. The leader must not apply
+// the entry yet, and must have it after a restart.
 TEST(Failover, J3NothingIsAppliedThatIsNotInTheNodesOwnLog) {
   TestCluster cluster(3);
   cluster.use_stalling_disks();
@@ -616,8 +623,9 @@ TEST(Failover, J3NothingIsAppliedThatIsNotInTheNodesOwnLog) {
   EXPECT_THAT(cluster.inbox(leader, ReadMode::linearizable, anna), ElementsAre("committed by the others"));
 }
 
-// J2: a failed fdatasync ends the node; what it had acknowledged is on the others, and comes back to it.
-TEST(Failover, J2AFailedSyncEndsTheNodeAndLosesNothing) {
+// J2: a failed fdatasync is fatal for the node. The acknowledged writes survive on the other nodes, and the
+// node catches up after a restart.
+TEST(Failover, J2FailedSyncStopsNodeAndLosesNothing) {
   std::atomic<std::uint32_t> ended{0};
   TestCluster cluster(3, [&](ReplicaOptions& options) {
     options.on_fatal = [&ended, id = options.id](const std::string&) { ended = id.value(); };

@@ -1,4 +1,5 @@
-// FakeLog: an OrderedLog that a test leads by hand. Owned by: one test.
+// FakeLog is an OrderedLog without Raft behind it. The test sets its role and term, and inspects the entries
+// and read barriers that were requested. Not thread-safe.
 #pragma once
 
 #include <optional>
@@ -8,6 +9,7 @@
 
 namespace parley::node::testing {
 
+// Returns the member with this id. If `incarnation` is 0, a default is derived from the id.
 inline raft::Member member(std::uint32_t id, std::uint64_t incarnation = 0) {
   return {base::NodeId(id), base::Incarnation(incarnation == 0 ? 1000 + id : incarnation)};
 }
@@ -42,7 +44,7 @@ class FakeLog final : public OrderedLog {
   }
 
   LogStatus now;
-  std::optional<ProposeRefusal> refusal;
+  std::optional<ProposeRefusal> refusal;  // If set, every proposal fails with this reason.
   std::vector<raft::Entry> entries;
   std::vector<std::uint64_t> barriers;
 };

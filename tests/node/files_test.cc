@@ -1,5 +1,5 @@
-// The threads of blobs, searches and backups at work beside all others, while nodes come and go: what
-// ThreadSanitizer needs to see of them.
+// Runs the blob, search and backup threads concurrently with all other threads, also while nodes are wiped
+// and restarted. The main purpose is to let ThreadSanitizer check these threads.
 #include <gtest/gtest.h>
 
 #include <future>
@@ -17,7 +17,7 @@ using parley::testing::wait_until;
 
 Deadline in_a_while() { return std::chrono::steady_clock::now() + std::chrono::seconds(10); }
 
-// `ask(done)` until the answer is no error.
+// Repeats the asynchronous operation `start(done)` until it succeeds, and returns its value.
 template <class T>
 T patiently(const auto& ask) {
   base::Result<T> answer;
@@ -34,6 +34,7 @@ T patiently(const auto& ask) {
   return std::move(answer).value();
 }
 
+// Unpacks a backup as it arrives, and passes the summary of its contents to `done`.
 class CheckedBackup final : public BackupSink {
  public:
   explicit CheckedBackup(std::move_only_function<void(base::Result<backup::Contents>)> done)
@@ -72,7 +73,8 @@ class Files : public ::testing::Test {
     return result.position;
   }
 
-  // As the service does it (rule 20).
+  // Uploads a file with one chunk in the same steps as the service layer (rule 20), and sends it in a
+  // message.
   chat::FileId send(std::uint32_t through, const std::string& name) {
     const blobs::Blob blob = blob_of(name);
     const chat::Authority anna{anna_.account, anna_.session};
@@ -90,6 +92,7 @@ class Files : public ::testing::Test {
     return file;
   }
 
+  // Expects that node `id` can read the file's blob, and that a search there finds the file by its name.
   void expect_at(std::uint32_t id, const std::string& name) {
     const blobs::Blob blob = blob_of(name);
     EXPECT_EQ(patiently<base::Payload>([&](auto done) {
@@ -109,6 +112,7 @@ class Files : public ::testing::Test {
         [&](auto done) { cluster_.node(id).back_up(std::make_shared<CheckedBackup>(std::move(done))); });
   }
 
+  // Returns whether every node reports that it should have `count` blobs, and that none of them is missing.
   bool do_all_keep(std::uint64_t count) {
     const base::Position position = write(1, cluster_.message(anna_, anna_, "now"));
     const auto reports = patiently<blobs::Reports>(
@@ -123,7 +127,7 @@ class Files : public ::testing::Test {
   TestUser anna_;
 };
 
-TEST_F(Files, AreSentFoundAndBackedUpSideBySide) {
+TEST_F(Files, UploadsSearchesAndBackupsRunConcurrently) {
   constexpr std::uint32_t kEach = 8;
   {
     std::vector<std::jthread> people;
@@ -143,7 +147,7 @@ TEST_F(Files, AreSentFoundAndBackedUpSideBySide) {
   EXPECT_TRUE(wait_until([&] { return do_all_keep(3UL * kEach); }));
 }
 
-TEST_F(Files, ReachANodeThatIsWipedAgainAndAgain) {
+TEST_F(Files, RepeatedlyWipedNodeFetchesAllBlobs) {
   constexpr std::uint32_t kKept = 4;
   for (std::uint32_t number = 0; number < kKept; ++number) {
     send(1, "kept" + std::to_string(number));

@@ -1,4 +1,4 @@
-// Which folder a node is not started on, which it is, and what people are told.
+// Tests the checks that decide whether a node may start on a data folder, and their messages to the operator.
 #include "node/folder_refusals.h"
 
 #include <gmock/gmock.h>
@@ -16,7 +16,7 @@ using ::testing::HasSubstr;
 
 constexpr raft::Incarnation kThisLog(11);
 
-// A folder of node `id` in a cluster of `members`.
+// Describes a data folder that belongs to node `id`, in a cluster whose voters are `members`.
 FolderOwner folder_of(std::uint32_t id, const std::vector<std::uint32_t>& members) {
   FolderOwner owner{.incarnation = kThisLog, .members = {}, .was_founded_alone = members.size() == 1};
   for (const std::uint32_t member : members) {
@@ -35,8 +35,9 @@ StartedAs started(std::uint32_t id, const std::vector<std::uint32_t>& listed) {
   return as;
 }
 
-// Tried alone, then started with the others: it would go on alone, and people would register there.
-TEST(FolderRefusals, ANodeThatWasFoundedAloneIsNotStartedWithOthers) {
+// An operator tries a node alone, and then restarts it with a `--cluster` list. If this were allowed, the
+// node would remain a separate cluster, and users would register there.
+TEST(DataFolderChecks, RejectsClusterListForNodeBootstrappedAlone) {
   for (const auto& as : {started(1, {1, 2, 3}), started(1, {1, 2}), started(2, {1, 2, 3})}) {
     EXPECT_THAT(refuse_owner("data", folder_of(1, {1}), as).value_or(""),
                 AllOf(HasSubstr("data belongs to a cluster of one, node 1"), HasSubstr("leave --cluster out"),
@@ -44,14 +45,14 @@ TEST(FolderRefusals, ANodeThatWasFoundedAloneIsNotStartedWithOthers) {
   }
 }
 
-// It was one of three, is started as it always was, and has all that people wrote.
-TEST(FolderRefusals, TheOnlyOneLeftIsStartedAsBefore) {
+// This node is the last of three members. It is started with its original list, and holds all of the data.
+TEST(DataFolderChecks, AcceptsLastRemainingMemberWithOriginalList) {
   FolderOwner owner = folder_of(1, {1});
   owner.was_founded_alone = false;
   EXPECT_FALSE(refuse_owner("data", owner, started(1, {1, 2, 3})));
 }
 
-TEST(FolderRefusals, EveryOtherListIsNoReason) {
+TEST(DataFolderChecks, AcceptsAnyOtherClusterList) {
   EXPECT_FALSE(refuse_owner("data", folder_of(1, {1}), started(1, {1}))) << "alone, as before";
   EXPECT_FALSE(refuse_owner("data", folder_of(1, {1}), started(1, {})));
   EXPECT_FALSE(refuse_owner("data", folder_of(1, {}), started(1, {1, 2, 3}))) << "in no cluster yet";
@@ -64,14 +65,14 @@ TEST(FolderRefusals, EveryOtherListIsNoReason) {
   }
 }
 
-TEST(FolderRefusals, AnotherNodesFolderIsRefusedByName) {
+TEST(DataFolderChecks, RejectsFolderOfAnotherNodeAndNamesOwner) {
   EXPECT_THAT(refuse_owner("data", folder_of(2, {1, 2, 3}), started(3, {1, 2, 3})).value_or(""),
               AllOf(HasSubstr("data is the folder of node 2"), HasSubstr("as node 3")));
   EXPECT_THAT(refuse_owner("data", folder_of(1, {1}), started(2, {2})).value_or(""),
               HasSubstr("is the folder of node 1"));
 }
 
-TEST(FolderRefusals, WhoeverListsNodesThatAreNoMembersIsToldHowTheyBecomeSome) {
+TEST(DataFolderChecks, WarnsAboutListedNodesThatAreNotMembers) {
   const FolderOwner owner = folder_of(1, {1, 2, 3});
   EXPECT_THAT(listed_strangers(owner, started(1, {1, 2, 3, 4})).value_or(""),
               HasSubstr("node 4, which is not"));
@@ -81,7 +82,7 @@ TEST(FolderRefusals, WhoeverListsNodesThatAreNoMembersIsToldHowTheyBecomeSome) {
   EXPECT_FALSE(listed_strangers(folder_of(1, {}), started(1, {1, 2}))) << "in no cluster yet";
 }
 
-TEST(FolderRefusals, AMemberThatTheOthersCannotFindIsTold) {
+TEST(DataFolderChecks, WarnsAboutMemberWithOnlyLoopbackAddress) {
   const FolderOwner owner = folder_of(1, {1, 2, 3});
   StartedAs alone = started(1, {1});
   alone.listed.front().peer_address = "127.0.0.1:7701";
@@ -96,7 +97,7 @@ std::string trouble(const std::string& folder, int errno_value, const std::strin
   return describe_folder_trouble(folder, {.operation = "open", .path = at, .errno_value = errno_value});
 }
 
-TEST(FolderRefusals, WhatTheSystemSaysIsToldWithItsCause) {
+TEST(DataFolderChecks, ExplainsSystemErrors) {
   EXPECT_EQ(trouble("a/b/c", ENOENT, "a/b/c"), "cannot make the data folder a/b/c: a/b does not exist");
   EXPECT_EQ(trouble("/a/b/", ENOENT, "/a/b/"), "cannot make the data folder /a/b/: /a does not exist");
   EXPECT_THAT(trouble("data", ENOENT, "data/log/1"), HasSubstr("open data/log/1: No such file"));

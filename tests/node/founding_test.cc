@@ -1,5 +1,6 @@
-// Founding (docs/protocol.md, rule 1; docs/testing.md, J1): no cluster is founded twice, and nobody votes who
-// has forgotten.
+// Tests the bootstrap of a cluster and the admission of peers (docs/protocol.md, rule 1; tests/scenarios.md,
+// J1). A cluster is never bootstrapped twice, and a node that has lost its log is not admitted as its old
+// incarnation.
 #include "node/founding.h"
 
 #include <gmock/gmock.h>
@@ -44,7 +45,7 @@ raft::Founding founding(const std::vector<raft::Member>& voters) {
   return result;
 }
 
-TEST(Founding, WaitsUntilEveryFormerMemberHasReportedAnEmptyLog) {
+TEST(Bootstrap, WaitsUntilEveryFormerMemberHasReportedAnEmptyLog) {
   Founder founder(member(1), {list().front()}, std::nullopt, {base::NodeId(2), base::NodeId(3)});
   founder.heard(hello(member(2), {}));
   EXPECT_FALSE(founder.decide(secrets()));
@@ -55,7 +56,7 @@ TEST(Founding, WaitsUntilEveryFormerMemberHasReportedAnEmptyLog) {
   EXPECT_THAT(decided->configuration.voters, ElementsAre(member(1)));
 }
 
-TEST(Founding, WaitsUntilEveryListedNodeHasSaidThatItHasNoState) {
+TEST(Bootstrap, WaitsUntilEveryListedNodeHasReportedAnEmptyLog) {
   Founder founder(member(1), list(), std::nullopt);
   EXPECT_FALSE(founder.decide(secrets()));
   EXPECT_THAT(founder.trouble(), HasSubstr("nodes 2, 3"));
@@ -69,7 +70,7 @@ TEST(Founding, WaitsUntilEveryListedNodeHasSaidThatItHasNoState) {
   EXPECT_FALSE(founder.decide(secrets())) << "once";
 }
 
-TEST(Founding, AloneOnlyIfNobodyWithStateKnowsIt) {
+TEST(Bootstrap, SingleNodeDoesNotBootstrapIfBootstrappedPeerContactsIt) {
   const std::vector<ListedNode> alone = {{base::NodeId(1), "a:1"}};
   EXPECT_TRUE(Founder(member(1), alone, std::nullopt).decide(secrets()));
   Founder wiped(member(1), alone, std::nullopt);
@@ -78,14 +79,14 @@ TEST(Founding, AloneOnlyIfNobodyWithStateKnowsIt) {
   EXPECT_THAT(wiped.trouble(), HasSubstr("node 2 has"));
 }
 
-TEST(Founding, OnlyTheLowestIdFounds) {
+TEST(Bootstrap, OnlyLowestIdBootstraps) {
   Founder founder(member(2), list(), std::nullopt);
   founder.heard(hello(member(1)));
   founder.heard(hello(member(3)));
   EXPECT_FALSE(founder.decide(secrets()));
 }
 
-TEST(Founding, ANodeThatWentAwayHasNotAnswered) {
+TEST(Bootstrap, ForgetsHelloOfDisconnectedPeer) {
   Founder founder(member(1), list(), std::nullopt);
   founder.heard(hello(member(2)));
   founder.lost(member(2));
@@ -93,7 +94,7 @@ TEST(Founding, ANodeThatWentAwayHasNotAnswered) {
   EXPECT_FALSE(founder.decide(secrets()));
 }
 
-TEST(Founding, TheLateFarewellOfAnEarlierLifeChangesNothing) {
+TEST(Bootstrap, IgnoresLateDisconnectOfEarlierIncarnation) {
   Founder founder(member(1), list(), std::nullopt);
   founder.heard(hello(member(2, 22)));
   founder.lost(member(2, 21));
@@ -103,7 +104,7 @@ TEST(Founding, TheLateFarewellOfAnEarlierLifeChangesNothing) {
   EXPECT_EQ(decided->configuration.voters[1], member(2, 22));
 }
 
-TEST(Founding, HellosUnderMadeUpIdsAreBoundedAndKeepNobodyOut) {
+TEST(Bootstrap, FloodOfHellosIsBoundedAndDoesNotBlockListedPeers) {
   Founder founder(member(1), list(), std::nullopt);
   for (std::uint32_t id = 10; id < 10'000; ++id) {
     founder.heard(hello(member(id)));
@@ -114,7 +115,7 @@ TEST(Founding, HellosUnderMadeUpIdsAreBoundedAndKeepNobodyOut) {
   EXPECT_TRUE(founder.decide(secrets()));
 }
 
-TEST(AddressBook, HellosUnderMadeUpIdsAreBoundedAndPushNoListedPeerOut) {
+TEST(AddressBook, FloodOfHellosIsBoundedAndDoesNotEvictListedPeers) {
   AddressBook book(base::NodeId(1), list());
   Hello moved = hello(member(2));
   moved.peer_address = "moved:1";
@@ -129,7 +130,7 @@ TEST(AddressBook, HellosUnderMadeUpIdsAreBoundedAndPushNoListedPeerOut) {
   EXPECT_EQ(book.peer_address(base::NodeId(1'999)), "x:1") << "the newest is known";
 }
 
-TEST(Founding, ListsThatDifferFoundNothing) {
+TEST(Bootstrap, DifferentClusterListsPreventBootstrap) {
   Founder founder(member(1), list(), std::nullopt);
   auto other = list();
   other[2].peer_address = "elsewhere:1";
@@ -138,19 +139,20 @@ TEST(Founding, ListsThatDifferFoundNothing) {
   EXPECT_FALSE(founder.decide(secrets()));
 }
 
-// J1: C's disk is wiped and C starts again with the same command line, even as the lowest id.
-TEST(Founding, J1WhoHearsOfAListedPeerWithStateNeverFounds) {
+// J1: node 1 is wiped and restarted with the same options. It has the lowest id, but must not bootstrap
+// again.
+TEST(Bootstrap, J1NeverBootstrapsAfterHelloFromBootstrappedPeer) {
   Founder founder(member(1, 99), list(), std::nullopt);
   founder.heard(with_state(member(2)));
   founder.heard(hello(member(3)));
   EXPECT_FALSE(founder.decide(secrets()));
-  // Whatever that peer says later.
+  // That holds even if node 2 later reports an empty log under a new incarnation.
   founder.heard(hello(member(2, 55)));
   EXPECT_FALSE(founder.decide(secrets()));
   EXPECT_THAT(founder.trouble(), HasSubstr("node 2 has"));
 }
 
-TEST(Founding, EntryOneIsOfferedOnlyOnceItIsStored) {
+TEST(Bootstrap, OffersEntryOneOnlyAfterStoringIt) {
   Founder founder(member(1), list(), std::nullopt);
   founder.heard(hello(member(2)));
   founder.heard(hello(member(3)));
@@ -162,7 +164,7 @@ TEST(Founding, EntryOneIsOfferedOnlyOnceItIsStored) {
   EXPECT_THAT(founder.take_offers(), IsEmpty());
 }
 
-TEST(Founding, AnOfferThatNoLinkTookIsMadeAgain) {
+TEST(Bootstrap, RepeatsOfferThatCouldNotBeSent) {
   Founder founder(member(1), list(), std::nullopt);
   founder.heard(hello(member(2)));
   founder.heard(hello(member(3)));
@@ -175,22 +177,22 @@ TEST(Founding, AnOfferThatNoLinkTookIsMadeAgain) {
   EXPECT_THAT(founder.take_offers(), ElementsAre(member(3))) << "once";
 }
 
-// J1: the founder is wiped after one node has stored entry 1: that node brings the others up.
-TEST(Founding, J1WhoeverHoldsEntryOneOffersIt) {
+// J1: node 1 is wiped after node 2 has stored entry 1. Node 2 must then offer entry 1 to node 3.
+TEST(Bootstrap, J1AnyNodeWithEntryOneOffersIt) {
   Founder holder(member(2), list(), founding({member(1), member(2), member(3)}));
   holder.heard(hello(member(1, 99)));
   holder.heard(hello(member(3)));
   EXPECT_THAT(holder.take_offers(), ElementsAre(member(3))) << "not to the new life of node 1";
 }
 
-TEST(Founding, AnOfferIsTakenOnlyByWhomItNames) {
+TEST(Bootstrap, OnlyNamedIncarnationWithEmptyLogAcceptsOffer) {
   const auto offer = founding({member(1), member(2), member(3)});
   EXPECT_TRUE(Founder(member(3), list(), std::nullopt).takes(offer));
   EXPECT_FALSE(Founder(member(3, 99), list(), std::nullopt).takes(offer)) << "another incarnation";
   EXPECT_FALSE(Founder(member(3), list(), offer).takes(offer)) << "it has state";
 }
 
-TEST(Founding, AFounderThatDecidedTakesNoOther) {
+TEST(Bootstrap, RejectsOfferAfterCreatingOwnRecord) {
   Founder founder(member(1), list(), std::nullopt);
   founder.heard(hello(member(2)));
   founder.heard(hello(member(3)));
@@ -198,7 +200,7 @@ TEST(Founding, AFounderThatDecidedTakesNoOther) {
   EXPECT_FALSE(founder.takes(founding({member(1), member(2)})));
 }
 
-TEST(Founding, AListOfOneIsAClusterOfOne) {
+TEST(Bootstrap, ListOfOneBootstrapsSingleNodeCluster) {
   Founder founder(member(1), {{base::NodeId(1), "a:1"}}, std::nullopt);
   EXPECT_EQ(founder.trouble(), "") << "it waits for nobody";
   const auto decided = founder.decide(secrets());
@@ -206,7 +208,7 @@ TEST(Founding, AListOfOneIsAClusterOfOne) {
   EXPECT_THAT(decided->configuration.voters, ElementsAre(member(1)));
 }
 
-TEST(Founding, WithoutAListNothingIsFounded) {
+TEST(Bootstrap, EmptyListNeverBootstraps) {
   EXPECT_FALSE(Founder(member(1), {}, std::nullopt).decide(secrets()));
 }
 
@@ -216,7 +218,7 @@ raft::Configuration members() {
   return result;
 }
 
-TEST(Admission, OfTheSameClusterAMemberInItsIncarnationAlone) {
+TEST(Admission, AdmitsOnlyCurrentIncarnationsOfMembers) {
   const Admission admission(member(1), list(), cluster(7), members());
   EXPECT_TRUE(admission.check(with_state(member(2))));
   EXPECT_TRUE(admission.check(hello(member(2)))) << "it may be waiting for entry 1";
@@ -230,7 +232,7 @@ TEST(Admission, OfTheSameClusterAMemberInItsIncarnationAlone) {
   EXPECT_THAT(joining.error(), HasSubstr("node 4 has no data yet"));
 }
 
-TEST(Admission, WithoutALeaderWhoeverHasTheClustersStateIsHeard) {
+TEST(Admission, AdmitsAnyNodeOfClusterWhileConfigurationMayBeOutdated) {
   Admission admission(member(1), list(), cluster(7), members());
   admission.may_be_behind(true);
   EXPECT_TRUE(admission.check(with_state(member(4))));
@@ -239,7 +241,7 @@ TEST(Admission, WithoutALeaderWhoeverHasTheClustersStateIsHeard) {
   EXPECT_FALSE(admission.check(with_state(member(4))));
 }
 
-TEST(Admission, J1ListsThatDifferAreRefusedAndNamed) {
+TEST(Admission, J1RejectsDifferentClusterListAndShowsBothLists) {
   const Admission admission(member(1), list(), {}, {});
   EXPECT_TRUE(admission.check(hello(member(2))));
   auto other = list();
@@ -250,13 +252,13 @@ TEST(Admission, J1ListsThatDifferAreRefusedAndNamed) {
   EXPECT_THAT(refused.error(), HasSubstr("3=elsewhere:1"));
 }
 
-TEST(Admission, WhoSaysThatItIsThisNodeIsToldWhatCausesThat) {
+TEST(Admission, RejectsPeerWithOwnIdAndExplainsCause) {
   const auto refused = Admission(member(1), list(), {}, {}).check(hello(member(1, 99)));
   ASSERT_FALSE(refused);
   EXPECT_THAT(refused.error(), HasSubstr("two nodes have --id 1"));
 }
 
-TEST(Admission, WithoutStateWhoHasStateIsHeard) {
+TEST(Admission, NodeWithEmptyLogAdmitsBootstrappedPeer) {
   const Admission admission(member(1), list(), {}, {});
   EXPECT_TRUE(admission.check(with_state(member(2))));
 }

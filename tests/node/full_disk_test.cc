@@ -1,4 +1,4 @@
-// Nodes whose disks run full, and have room again.
+// Tests how running nodes behave when their disks fill up, and when space is freed again.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -23,8 +23,9 @@ constexpr std::uint64_t kMiB = 1024ULL * 1024;
 constexpr std::uint64_t kPlenty_bytes = 900 * kMiB;
 constexpr std::uint64_t kLittle_bytes = 40 * kMiB;
 
-// The state's file does not shrink, and what is free in it is room for new messages.
-TEST(SpaceWatchTest, WhatWasDeletedIsRoom) {
+// The state file never shrinks, but new messages can reuse its free pages. These pages therefore count as
+// free space, unless the disk itself is nearly exhausted.
+TEST(FreeSpaceMonitorTest, CountsReusablePagesAsFreeSpace) {
   StallingDisk disk;
   disk.set_free_bytes(kLittle_bytes);
   std::atomic<std::uint64_t> reusable_bytes = 0;
@@ -56,7 +57,7 @@ class FullDisk : public ::testing::Test {
       cluster_.stalling_disk(id).set_free_bytes(free_bytes);
     }
   }
-  // More than a log with segments of 256 KiB has made ahead.
+  // Writes more than fits into the log's preallocated segments, which hold 256 KiB each.
   void write_much() {
     for (int i = 0; i < 80; ++i) {
       const auto written =
@@ -65,7 +66,8 @@ class FullDisk : public ::testing::Test {
     }
   }
   [[nodiscard]] bool is_full(std::uint32_t id) { return cluster_.node(id).status().is_disk_full; }
-  // A leader has heard it of every node, so that it hands over to nobody, and has told the others.
+  // Returns true once the leader knows that every disk is full, so that it will not hand over, and all nodes
+  // know that writes are refused.
   [[nodiscard]] bool do_all_know_that_all_are_full() {
     const std::vector<std::uint32_t> ids = {1, 2, 3};
     return std::ranges::all_of(ids,
@@ -81,7 +83,7 @@ class FullDisk : public ::testing::Test {
   TestUser anna_;
 };
 
-TEST_F(FullDisk, ALeaderHandsOverToWhoHasRoom) {
+TEST_F(FullDisk, LeaderHandsOverToNodeWithFreeSpace) {
   const std::uint32_t old = leader_;
   set_free_bytes({old}, kLittle_bytes);
   ASSERT_TRUE(wait_until([&] { return (leader_ = cluster_.wait_for_leader()) != old; }));
@@ -93,7 +95,7 @@ TEST_F(FullDisk, ALeaderHandsOverToWhoHasRoom) {
   EXPECT_TRUE(wait_until([&] { return cluster_.node(old).status().trouble.empty(); }));
 }
 
-TEST_F(FullDisk, WithoutRoomAnywhereWritesAreRefusedReadsAndDeletionsGoOn) {
+TEST_F(FullDisk, WhenAllDisksAreFullOnlyReadsAndDeletionsSucceed) {
   const auto first = cluster_.write_until_known(1, cluster_.message(anna_, anna_, "first"));
   ASSERT_TRUE(first.has_value());
   cluster_.wait_until_equal();
@@ -120,8 +122,9 @@ TEST_F(FullDisk, WithoutRoomAnywhereWritesAreRefusedReadsAndDeletionsGoOn) {
   EXPECT_THAT(cluster_.inbox(1, ReadMode::linearizable, anna_), ElementsAre("second"));
 }
 
-// The log asks for room that is not there. Its node goes on, and the others without it.
-TEST_F(FullDisk, ALogWithoutRoomWaitsForIt) {
+// A follower has no space for a new log segment. It keeps running and waits, while the other nodes commit
+// without it.
+TEST_F(FullDisk, LogWritesResumeWhenSpaceIsFreed) {
   const std::uint32_t full = cluster_.other_than(leader_);
   set_free_bytes({full}, 0);
   write_much();
@@ -132,13 +135,13 @@ TEST_F(FullDisk, ALogWithoutRoomWaitsForIt) {
   EXPECT_TRUE(wait_until([&] { return cluster_.node(full).status().applied_index >= last; }));
 }
 
-TEST_F(FullDisk, ANodeThatWaitsForRoomStopsAndStartsAgain) {
+TEST_F(FullDisk, ANodeThatWaitsForSpaceCanRestart) {
   const std::uint32_t full = cluster_.other_than(leader_);
   set_free_bytes({full}, 0);
   write_much();
   const std::uint64_t last = cluster_.node(leader_).status().commit_index;
   ASSERT_LT(cluster_.node(full).status().applied_index, last);
-  cluster_.stop(full);  // a test that hangs here says so
+  cluster_.stop(full);  // This must not block on the log write that is waiting for space.
   cluster_.start(full);
   EXPECT_TRUE(wait_until([&] { return is_full(full); }));
   set_free_bytes({full}, kPlenty_bytes);

@@ -1,7 +1,9 @@
-// Every bounded queue of a node, filled: what no longer fits is refused as not executed, at once; nothing
-// that was accepted is lost; and when it has drained, the node goes on. Those of peers' messages are in
-// replica_test.cc, of calls in broken_state_test.cc and call_server_test.cc, of watches in watch_test.cc,
-// what the core loop offers again in core_loop_test.cc.
+// Fills the bounded queues of a node. A request that does not fit must be refused immediately and have no
+// effect. No accepted request may be lost, and the node must work normally once the queue has drained.
+//
+// Other files cover the remaining queues: replica_test.cc for messages from peers, broken_state_test.cc and
+// call_server_test.cc for forwarded calls, watch_test.cc for watches, and core_loop_test.cc for work that the
+// core loop resubmits.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -52,7 +54,8 @@ class FullQueues : public ::testing::Test {
     cluster_.wait_until_equal();
     leader_ = cluster_.wait_for_leader();
   }
-  // Nothing is committed, though the leader is in touch with everybody.
+  // While the followers' disks are stalled, no entry can be committed, but the leader still gets heartbeat
+  // responses.
   void stall_followers(bool is_stalled) {
     for (std::uint32_t id = 1; id <= cluster_.size(); ++id) {
       if (id != leader_) {
@@ -69,8 +72,9 @@ class FullQueues : public ::testing::Test {
   [[nodiscard]] std::size_t over() const {
     return static_cast<std::size_t>(std::ranges::count_if(tries_, &Try::is_over));
   }
-  // When the disks are back, what was taken is done and the rest was refused; of that nothing is there until
-  // it is sent again. In the end everything is there once.
+  // Releases the disks, and expects that each write either succeeded or was refused for overload. Only the
+  // successful writes may be visible. After the refused writes are retried, every message must exist exactly
+  // once.
   void expect_nothing_lost_doubled_or_done_though_refused() {
     stall_followers(false);
     std::vector<std::string> done;
@@ -110,19 +114,19 @@ class FullQueues : public ::testing::Test {
   std::vector<Try> tries_;
 };
 
-TEST_F(FullQueues, WritesBeyondTheirPlacesAreRefusedAtOnce) {
+TEST_F(FullQueues, RefusesWritesBeyondPermitLimitImmediately) {
   stall_followers(true);
   for (std::size_t i = 0; i < kTries; ++i) {
     begin_write(std::to_string(i));
   }
-  // A node's own announcement may have one of the places.
+  // One permit may be held by the write with which the node announces its addresses.
   EXPECT_GE(over(), kTries - kPlaces);
   EXPECT_LE(over(), kTries - kPlaces + 1);
   expect_nothing_lost_doubled_or_done_though_refused();
 }
 
-// A few large ones fill what may wait for a majority, before the places are taken.
-TEST_F(FullQueues, EntriesBeyondWhatMayWaitForAMajorityAreRefused) {
+// A few large writes reach the limit for uncommitted bytes before the permits run out.
+TEST_F(FullQueues, RefusesWritesBeyondUncommittedBytesLimit) {
   stall_followers(true);
   for (std::size_t i = 0; i < kPlaces - 1; ++i) {
     begin_write(std::to_string(i) + std::string(2'000, '.'));
@@ -131,7 +135,7 @@ TEST_F(FullQueues, EntriesBeyondWhatMayWaitForAMajorityAreRefused) {
   expect_nothing_lost_doubled_or_done_though_refused();
 }
 
-TEST_F(FullQueues, ReadsBeyondTheirPlacesAreRefusedAtOnce) {
+TEST_F(FullQueues, RefusesReadsBeyondPermitLimitImmediately) {
   const std::uint32_t alone = cluster_.other_than(leader_);
   cluster_.network().isolate(base::NodeId(alone));
   std::vector<std::future<base::Result<AsOf>>> reads;
@@ -161,12 +165,12 @@ TEST_F(FullQueues, ReadsBeyondTheirPlacesAreRefusedAtOnce) {
     }
   }
   EXPECT_GE(answered, kPlaces - 1) << "a read from before may have had one of the places";
-  // Places are given back a moment after the answers.
+  // A permit is released shortly after its read completes, so the next read may need a retry.
   EXPECT_TRUE(wait_until(
       [&] { return cluster_.read(alone, ReadMode::linearizable, [](chat::Reader&) {}).has_value(); }));
 }
 
-TEST_F(FullQueues, CallsToTheLeaderBeyondTheirBytesAreRefusedAtOnce) {
+TEST_F(FullQueues, RefusesForwardedCallsBeyondByteLimitImmediately) {
   const std::uint32_t alone = cluster_.other_than(leader_);
   cluster_.network().isolate(base::NodeId(alone));
   const auto ask = [&](std::size_t size_bytes) {
@@ -190,8 +194,8 @@ TEST_F(FullQueues, CallsToTheLeaderBeyondTheirBytesAreRefusedAtOnce) {
   EXPECT_EQ(ended.error().reason, "SHUTTING_DOWN");
 }
 
-// The one reader thread is busy with a read; behind it there is room for so many.
-TEST(FullReaders, ReadsBeyondTheQueueAreRefusedAndTheOthersAnswered) {
+// The first read blocks the only reader thread, and the queue behind it holds kPermits reads.
+TEST(FullReadQueue, RefusesExcessReadsAndServesQueuedReads) {
   const TemporaryFolder folder;
   const StateFile file({.path = folder.path() + "/state.db", .vfs = {}});
   const auto state = chat::StateMachine::open(file.options());
@@ -254,8 +258,9 @@ std::expected<wal::Log::Opened, wal::OpenError> open_log(wal::FileSystem& disk, 
   return wal::Log::open(disk, folder, {.segment_size_bytes = 256UL * 1024, .seed = seed});
 }
 
-// The disk hangs in a sync. What no longer fits is left with the core loop, which offers it again.
-TEST(FullDiskQueue, IsBoundedAndEverythingThatItTookIsStoredInOrder) {
+// The disk is blocked in a sync. A batch that does not fit into the queue must be left unchanged, so that the
+// core loop can submit it again.
+TEST(FullDiskQueue, IsBoundedAndStoresAllAcceptedBatchesInOrder) {
   constexpr std::uint64_t kManyBatches = 20'000;
   const TemporaryFolder folder;
   StallingDisk disk;
@@ -288,8 +293,8 @@ TEST(FullDiskQueue, IsBoundedAndEverythingThatItTookIsStoredInOrder) {
   EXPECT_EQ(last->front().data, batch_of(number).entries.front().data);
 }
 
-// The fetcher waits for the core, which does not take what it has read.
-TEST(FullFetchQueue, IsBoundedAndEverythingThatItTookIsRead) {
+// The fetcher blocks in its callback, as it would if the core loop did not accept the fetched entries.
+TEST(FullFetchQueue, IsBoundedAndServesAllAcceptedRequests) {
   constexpr std::size_t kManyFetches = 10'000;
   const TemporaryFolder folder;
   const auto disk = wal::make_posix_file_system();

@@ -1,3 +1,4 @@
+// Tests how often MaintenanceThrottle lets the leader propose a maintenance command.
 #include "node/house_pace.h"
 
 #include <gtest/gtest.h>
@@ -9,8 +10,8 @@ using std::chrono::milliseconds;
 
 SteadyTime at_ms(std::int64_t ms) { return SteadyTime(milliseconds(ms)); }
 
-// Rule 9, and what a load that never ends must not make of it.
-TEST(HousePace, IdleAtOnceAndUnderLoadOneStepASecond) {
+// Rule 9: maintenance gives way to client writes, but constant load must not starve it.
+TEST(MaintenanceThrottle, AllowsStepsImmediatelyWhenIdleAndOncePerSecondUnderLoad) {
   HousePace pace;
   pace.proposed(at_ms(10'000));
   EXPECT_TRUE(pace.is_time(true, at_ms(10'001))) << "nobody waits for it";

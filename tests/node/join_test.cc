@@ -1,4 +1,6 @@
-// A node that knows an address of a cluster, and nobody's id: whom it dials, and how it knows them then.
+// Tests joining through a `--join` address, where the id of the node at that address is not known. It covers
+// which addresses a node dials, and how the node learns a peer's id from its Hello. Id 0 stands for an
+// unknown id.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -30,7 +32,7 @@ Hello hello_of(std::uint32_t id, bool has_state) {
 
 PeerAddresses at(std::uint32_t id, const std::string& address) { return {base::NodeId(id), {address}}; }
 
-TEST(AddressBook, ANodeThatJoinsAsksWhoeverIsThereAndAnswersWhoHasState) {
+TEST(AddressBook, JoiningNodeDialsJoinAddressesAndBootstrappedPeers) {
   AddressBook book(base::NodeId(4), {}, {"one:7701", "two:7701"});
   EXPECT_THAT(book.peers({}, {}, false), ElementsAre(at(0, "one:7701"), at(0, "two:7701")));
   book.heard(hello_of(3, true));
@@ -45,7 +47,7 @@ TEST(AddressBook, ANodeThatJoinsAsksWhoeverIsThereAndAnswersWhoHasState) {
   EXPECT_THAT(book.peers(members, member_of(3), true), ElementsAre(at(3, "node3:7701")));
 }
 
-TEST(AddressBook, AMemberWithoutALeaderDialsItsJoinAddressAndLearnsTheOthersThere) {
+TEST(AddressBook, LeaderlessMemberDialsJoinAddressAndUsesRelayedAddresses) {
   const raft::Configuration members{.voters = {member_of(1), member_of(2), member_of(3)}};
   AddressBook book(base::NodeId(2), {}, {"node1:7701"});
   book.logged({{.node = base::NodeId(1), .peer_address = "old1:7701"},
@@ -69,8 +71,8 @@ TEST(AddressBook, AMemberWithoutALeaderDialsItsJoinAddressAndLearnsTheOthersTher
   EXPECT_EQ(book.peer_address(base::NodeId(3)), "newest3:7701");
 }
 
-// Members may have come while it was away, and one of them may have to lead.
-TEST(AddressBook, WithoutALeaderWhoeverHasStateIsDialled) {
+// Members may have been added while this node was offline, and one of them may be the only possible leader.
+TEST(AddressBook, LeaderlessNodeAlsoDialsBootstrappedNonMembers) {
   AddressBook book(base::NodeId(1), {});
   const raft::Configuration members{.voters = {member_of(1), member_of(2)}};
   book.heard(hello_of(2, true));
@@ -81,6 +83,7 @@ TEST(AddressBook, WithoutALeaderWhoeverHasStateIsDialled) {
   EXPECT_THAT(book.peers(members, member_of(7), true), ElementsAre(at(2, "node2:7701"), at(7, "node7:7701")));
 }
 
+// Records what a transport reports, and can reject all Hellos.
 class Listener : public PeerHandler {
  public:
   std::expected<void, std::string> on_hello(const Hello&) override {
@@ -127,7 +130,7 @@ class Listener : public PeerHandler {
   std::map<std::uint32_t, std::size_t> messages_;
 };
 
-TEST(InMemoryTransport, WhoeverAnswersIsKnownByItsHello) {
+TEST(InMemoryTransport, IdentifiesPeerAtJoinAddressByItsHello) {
   InMemoryNetwork network;
   Listener old_one;
   Listener new_one;

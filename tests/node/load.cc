@@ -64,7 +64,8 @@ void Load::run(std::uint32_t client) {
         ++acknowledged_;
         break;
       }
-      // Whatever became of it is seen at the end: this one may be there or not.
+      // The outcome of this last message stays unknown. It is not recorded, so the checks at the end of a
+      // test accept it whether it was stored or not.
       if (is_stopping_) {
         return;
       }

@@ -1,5 +1,7 @@
-// Load: clients of a TestCluster that send numbered messages through all nodes, retry as a client does, and
-// know which were acknowledged. Owned by: one test.
+// WriteLoad runs client threads that send numbered messages through all nodes of a TestCluster, and records
+// which messages were acknowledged.
+//
+// Only the test's main thread may call stop() and histories(). The other methods are thread-safe.
 #pragma once
 
 #include <atomic>
@@ -12,14 +14,14 @@
 
 namespace parley::node::testing {
 
-// What one client sent and was told, in its own order.
+// The bodies of one client's acknowledged messages, in the order in which the client sent them.
 struct ClientHistory {
   std::vector<std::string> acknowledged;
 };
 
-// `clients` threads send from `user` to itself until stop(). Each carries one message through, with the same
-// bytes, until its outcome is known, and only then goes on: its acknowledged messages are a prefix of its
-// numbers.
+// Each of the `clients` threads sends messages from `user` to `user` until stop() is called. A client retries
+// the same command, at one node after another, until it is acknowledged, and only then sends the next
+// message. So a client's acknowledged messages are numbered from 0 without gaps.
 class Load {
  public:
   Load(std::vector<Replica*> nodes, const TestUser& user, std::uint32_t clients);
@@ -27,17 +29,18 @@ class Load {
   Load(const Load&) = delete;
   Load& operator=(const Load&) = delete;
   void stop();
-  // Nodes may be replaced while the load runs: null: skipped.
+  // Replaces the node at `index` while the clients run. Pass null to make the clients skip that node.
   void set_node(std::size_t at, Replica* node);
   [[nodiscard]] std::uint64_t acknowledged() const { return acknowledged_; }
-  [[nodiscard]] const std::vector<ClientHistory>& histories() const { return histories_; }  // after stop()
+  // Call this only after stop().
+  [[nodiscard]] const std::vector<ClientHistory>& histories() const { return histories_; }
 
  private:
   void run(std::uint32_t client);
   [[nodiscard]] WriteResult send_once(std::uint64_t attempt, const chat::Command& command);
 
   TestUser user_;
-  std::mutex mutex_;  // guards nodes_; held while a node is handed a write
+  std::mutex mutex_;  // Guards nodes_. It is held while a write is submitted to a node.
   std::vector<Replica*> nodes_;
   std::vector<ClientHistory> histories_;
   std::atomic<std::uint64_t> acknowledged_{0};

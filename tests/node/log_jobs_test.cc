@@ -1,4 +1,4 @@
-// The log's jobs on a disk that fills up.
+// Tests LogWriteQueue on a disk that fills up.
 #include "node/log_jobs.h"
 
 #include <gtest/gtest.h>
@@ -36,13 +36,14 @@ class LogJobsTest : public ::testing::Test {
             .founding = {.configuration = members, .cluster_id = {{7}}, .state_seed = "seed"},
             .state_file = {}};
   }
-  // What is stored by it; 0: nothing.
+  // Submits `jobs` and runs the queue. Returns the number of the last batch that this run stored, or 0 if it
+  // stored none.
   std::uint64_t run(std::vector<LogJob> jobs = {}) {
     const auto stored = jobs_->run(std::move(jobs));
     EXPECT_TRUE(stored.has_value()) << stored.error().describe();
     return stored && *stored ? **stored : 0;
   }
-  // Stores one after the other until the disk is full. The number of the one that waits.
+  // Stores batches until the disk is full. Returns the number of the first batch that is blocked.
   std::uint64_t fill() {
     disk_.set_capacity_bytes(10 * kSegment_bytes);
     std::uint64_t waits = 0;
@@ -63,7 +64,7 @@ class LogJobsTest : public ::testing::Test {
   std::uint64_t last_ = 0;
 };
 
-TEST_F(LogJobsTest, WhatFindsNoRoomWaitsForIt) {
+TEST_F(LogJobsTest, BlockedBatchesAreStoredOnceSpaceIsFreed) {
   const std::uint64_t waits = fill();
   ASSERT_GT(waits, 1U);
   ASSERT_TRUE(jobs_->waits_for().has_value());
@@ -81,8 +82,8 @@ TEST_F(LogJobsTest, WhatFindsNoRoomWaitsForIt) {
   EXPECT_EQ(again->recovered.log.last, raft::Index(waits + 1)) << "each once";
 }
 
-// Or a full disk would never have room again by itself.
-TEST_F(LogJobsTest, CompactionOvertakesWhatWaitsAndMakesRoomForIt) {
+// If a compaction had to wait behind the blocked batches, the log could never free space by itself.
+TEST_F(LogJobsTest, CompactionOvertakesBlockedBatchesAndFreesSpace) {
   const std::uint64_t waits = fill();
   ASSERT_GT(waits, 50U);
   std::vector<LogJob> jobs;

@@ -1,4 +1,4 @@
-// LogKeeper by hand: how much of a log goes, and for whom it waits.
+// Tests how far LogCompactor compacts the log, and what holds compaction back.
 #include "node/log_keeper.h"
 
 #include <gtest/gtest.h>
@@ -11,7 +11,7 @@ namespace {
 constexpr std::uint64_t kLast = 10'000;
 constexpr LogRetention kRetention{.keep_bytes = 1'000, .keep_entries = 5'000, .most_bytes = 3'000};
 
-// A follower with so many entries of one byte.
+// Returns a follower whose log has kLast entries. The tests count each entry as one byte.
 raft::Core core() {
   const raft::Member self{base::NodeId(1), base::Incarnation(1)};
   raft::RecoveredLog log{.hard_state = {.term = raft::Term(1), .voted_for = {}},
@@ -30,17 +30,17 @@ std::optional<raft::Index> decide(std::uint64_t synced, const std::optional<Snap
   });
 }
 
-TEST(LogKeeper, TheNewestBytesStay) { EXPECT_EQ(decide(kLast), raft::Index(9'000)); }
+TEST(LogCompactor, KeepsConfiguredNumberOfBytes) { EXPECT_EQ(decide(kLast), raft::Index(9'000)); }
 
-TEST(LogKeeper, OrTheNewestEntriesWhereTheyAreSmall) {
+TEST(LogCompactor, KeepsConfiguredNumberOfEntriesIfThatIsLess) {
   EXPECT_EQ(decide(kLast, {}, {.keep_bytes = 1'000'000, .keep_entries = 5'000, .most_bytes = 3'000'000}),
             raft::Index(5'000));
   EXPECT_EQ(decide(kLast, {}, {.keep_bytes = 1'000'000, .keep_entries = 20'000, .most_bytes = 3'000'000}),
             std::nullopt);
 }
 
-TEST(LogKeeper, OnADiskWithLittleRoomTheLogIsShort) {
-  constexpr std::uint64_t kMany = 1'000'000'000'000;  // bytes
+TEST(LogCompactor, KeepsShorterLogWhenFreeSpaceIsLow) {
+  constexpr std::uint64_t kMany = 1'000'000'000'000;  // A limit that is never reached.
   LogKeeper keeper({.keep_bytes = kMany, .keep_entries = kMany, .most_bytes = kMany});
   const auto kept_bytes = [&] {
     std::uint64_t asked = 0;
@@ -56,12 +56,12 @@ TEST(LogKeeper, OnADiskWithLittleRoomTheLogIsShort) {
   EXPECT_EQ(kept_bytes(), kMany);
 }
 
-TEST(LogKeeper, OnlyWhatTheStateHasOnItsDiskGoes) {
+TEST(LogCompactor, NeverCompactsBeyondSyncedState) {
   EXPECT_EQ(decide(100), raft::Index(100));
   EXPECT_EQ(decide(0), std::nullopt);
 }
 
-TEST(LogKeeper, WaitsForWhoTakesASnapshotButNotForEver) {
+TEST(LogCompactor, KeepsEntriesAfterOutgoingSnapshotUpToLimit) {
   EXPECT_EQ(decide(kLast, SnapshotGiver::Hold{.after = raft::Index(8'000)}), raft::Index(8'000));
   EXPECT_EQ(decide(kLast, SnapshotGiver::Hold{.after = raft::Index(10)}), raft::Index(7'000));
   EXPECT_EQ(decide(kLast, SnapshotGiver::Hold{.after = raft::Index(10), .size_bytes = 2'000}),

@@ -1,5 +1,5 @@
-// Real nodes whose members change: one loses its disk and comes back, one joins, one is removed, one is asked
-// to lead; and people go on writing.
+// Tests membership changes on running nodes: a node is wiped and returns, a node joins, a node is removed,
+// and leadership is transferred. Writes must keep working after each change.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -19,7 +19,8 @@ class Membership : public ::testing::Test {
  protected:
   Membership()
       : cluster_(3, [](ReplicaOptions& options) {
-          // A moment is enough, and a hundred messages are too much to miss.
+          // Short timeouts make changes fast. The log is so short that a node which misses a hundred messages
+          // needs a snapshot.
           options.limits.stewardship = {.lives_ticks = 25, .settled_ticks = 10, .gone_ticks = 50};
           options.log.segment_size_bytes = kSegmentBytes;
           options.limits.log = {
@@ -41,7 +42,7 @@ class Membership : public ::testing::Test {
           cluster_.write_until_known(cluster_.wait_for_leader(), cluster_.message(anna_, anna_, body)));
     }
   }
-  // As the leader has them.
+  // Returns the ids of the voters, according to the leader.
   [[nodiscard]] std::vector<std::uint32_t> voters() {
     std::vector<std::uint32_t> ids;
     for (const PeerView& node : cluster_.node(cluster_.wait_for_leader()).status().nodes) {
@@ -78,14 +79,15 @@ TEST_F(Membership, AWipedVoterComesBackAndCounts) {
     });
   }));
   cluster_.wait_until_equal();
-  // With a third one dead it takes both others.
+  // With the other follower killed, no write can commit without the node that was wiped.
   cluster_.kill(6 - leader - wiped);
   send(5);
   EXPECT_EQ(cluster_.inbox(wiped, ReadMode::linearizable, anna_).size(), 305U);
 }
 
-// Rule 14: it does not know that it is behind, and its peers do.
-TEST_F(Membership, AFolderThatIsPutBackFromACopyBeginsAnew) {
+// Rule 14: the restored node cannot see that its log was rolled back, but its peers recorded how far the log
+// had reached.
+TEST_F(Membership, NodeRestoredFromOldCopyWipesItselfAndRejoins) {
   const std::uint32_t leader = cluster_.wait_for_leader();
   const std::uint32_t old = cluster_.other_than(leader);
   const TemporaryFolder copy;
@@ -127,8 +129,8 @@ TEST_F(Membership, ANodeJoinsAndIsRemoved) {
   EXPECT_EQ(cluster_.inbox(4, ReadMode::linearizable, anna_).size(), 310U);
 }
 
-// It was away when it happened, and nobody but the leader can be sure.
-TEST_F(Membership, WhoWasRemovedWhileItWasAwayIsTold) {
+// The removed node never receives the entry that removes it, so it must learn of its removal from the leader.
+TEST_F(Membership, NodeRemovedWhileOfflineLearnsOfItsRemoval) {
   const std::uint32_t removed = cluster_.other_than(cluster_.wait_for_leader());
   cluster_.kill(removed);
   EXPECT_TRUE(
@@ -138,8 +140,9 @@ TEST_F(Membership, WhoWasRemovedWhileItWasAwayIsTold) {
   send(5);
 }
 
-// Its command line names nobody else, and would found an empty cluster beside theirs.
-TEST(MembershipOfOneThatGrew, TheFirstNodeLosesItsDiskAndComesBack) {
+// Node 1 began as a single-node cluster, so its `--cluster` list names no other node. After it is wiped, it
+// must rejoin the nodes that joined it, and not bootstrap a new, empty cluster.
+TEST(GrownCluster, WipedFirstNodeRejoinsInsteadOfBootstrapping) {
   TestCluster cluster(1, [](ReplicaOptions& options) {
     options.limits.stewardship = {.lives_ticks = 25, .settled_ticks = 10, .gone_ticks = 50};
     options.founds_alone_after = std::chrono::milliseconds(500);
@@ -171,7 +174,7 @@ TEST(MembershipOfOneThatGrew, TheFirstNodeLosesItsDiskAndComesBack) {
   EXPECT_EQ(cluster.inbox(1, ReadMode::linearizable, anna).size(), 1U);
 }
 
-TEST_F(Membership, LeadershipGoesWhereItIsOrdered) {
+TEST_F(Membership, TransfersLeadershipAndRefusesToRemoveNonMember) {
   const std::uint32_t next = cluster_.other_than(cluster_.wait_for_leader());
   ASSERT_TRUE(wait_until([&] {
     const OrderOutcome outcome = order(TransferLeadership{.to = base::NodeId(next)});

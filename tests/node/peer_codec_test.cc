@@ -1,4 +1,5 @@
-// Every PeerMessage comes back from its bytes as it was; bytes that are none are refused, never a crash.
+// Tests the encoding of peer messages. Every message must survive a round trip, and invalid input must be
+// rejected without a crash.
 #include "node/peer_codec.h"
 
 #include <gmock/gmock.h>
@@ -152,7 +153,7 @@ std::vector<PeerMessage> one_of_each() {
   };
 }
 
-TEST(PeerCodec, EveryMessageComesBackAsItWas) {
+TEST(PeerCodec, EveryMessageRoundTrips) {
   const std::vector<PeerMessage> sent = one_of_each();
   const auto received = decode_frame(encode_frame(sent));
   ASSERT_TRUE(received.has_value()) << received.error();
@@ -162,7 +163,7 @@ TEST(PeerCodec, EveryMessageComesBackAsItWas) {
   }
 }
 
-TEST(PeerCodec, ASingleMessageTakesAboutItsEstimate) {
+TEST(PeerCodec, EncodedSizeStaysCloseToEstimate) {
   for (const PeerMessage& message : one_of_each()) {
     const std::size_t real = encode_frame({&message, 1}).size();
     EXPECT_LE(real, estimated_size_bytes(message) + 160) << "kind " << message.index();
@@ -173,8 +174,8 @@ TEST(PeerCodec, AFrameThatIsTooLargeIsRefused) {
   EXPECT_FALSE(decode_frame(std::string(kMaxFrame_bytes + 1, '\0')).has_value());
 }
 
-// What a node may take to the leader, and the largest answer, fit into a frame; what is larger is refused.
-TEST(PeerCodec, CallsAndAnswersAreBounded) {
+// The largest forwarded call and the largest response must fit into a frame. Anything larger is rejected.
+TEST(PeerCodec, ForwardedCallsAndResponsesHaveSizeLimits) {
   const auto comes_back = [](const PeerMessage& message) {
     const auto received = decode_frame(encode_frame({&message, 1}));
     return received && received->size() == 1 && received->front() == message;
@@ -215,8 +216,8 @@ TEST(PeerCodec, AHelloWithoutAnIncarnationIsRefused) {
   EXPECT_FALSE(decode_frame(encode_frame({&message, 1})).has_value());
 }
 
-// A hello comes from whoever dials: what is said in it is kept and logged.
-TEST(PeerCodec, AddressesOfAHelloAreShortAndPrintable) {
+// Anyone who can connect can send a Hello, and the addresses in it are stored and logged.
+TEST(PeerCodec, HelloAddressesMustBeShortAndPrintable) {
   const auto is_taken = [](const Hello& hello) {
     const PeerMessage message = hello;
     const auto received = decode_frame(encode_frame({&message, 1}));
@@ -241,7 +242,8 @@ TEST(PeerCodec, AddressesOfAHelloAreShortAndPrintable) {
   EXPECT_FALSE(is_taken(hello));
 }
 
-// Seeded: every bit of a small frame flipped, every prefix, and random bytes. What decodes, encodes again.
+// Decodes a frame with each bit flipped in turn, every prefix of the frame, and seeded random bytes. Any
+// input that decodes must also survive a round trip.
 TEST(PeerCodec, DamagedFramesNeverCrash) {
   const std::vector<PeerMessage> sent = one_of_each();
   const std::string whole = encode_frame(sent);

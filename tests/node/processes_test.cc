@@ -1,3 +1,5 @@
+// Tests which process DuplicateProcessGuard accepts when several have the same node id and incarnation (rule
+// 14).
 #include "node/processes.h"
 
 #include <gtest/gtest.h>
@@ -9,7 +11,7 @@ Speaker process(std::uint64_t number) {
   return {.member = {base::NodeId(2), base::Incarnation(5)}, .process = number};
 }
 
-TEST(Processes, OneThatStartsAgainIsHeardAtOnce) {
+TEST(DuplicateProcessGuard, AcceptsRestartedProcessImmediately) {
   Processes processes;
   EXPECT_TRUE(processes.may_speak(process(1)));
   processes.link_up(process(1));
@@ -19,7 +21,7 @@ TEST(Processes, OneThatStartsAgainIsHeardAtOnce) {
   EXPECT_TRUE(processes.may_speak(process(2)));
 }
 
-TEST(Processes, OfTwoThatRunTheOneThatIsLinkedIsHeard) {
+TEST(DuplicateProcessGuard, AcceptsOnlyLinkedProcessOfTwo) {
   Processes processes;
   processes.link_up(process(1));
   EXPECT_TRUE(processes.may_speak(process(1)));
@@ -29,8 +31,8 @@ TEST(Processes, OfTwoThatRunTheOneThatIsLinkedIsHeard) {
   EXPECT_TRUE(processes.may_speak(process(0))) << "a release that does not say it";
 }
 
-// A machine that was paused, copied, and goes on.
-TEST(Processes, OneThatWasFollowedByAnotherIsNeverHeardAgain) {
+// A machine is paused and copied, the copy runs as process 2, and then the original resumes as process 1.
+TEST(DuplicateProcessGuard, NeverAcceptsReplacedProcessAgain) {
   Processes processes;
   processes.link_up(process(1));
   processes.link_down(process(1).member);

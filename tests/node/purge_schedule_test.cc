@@ -1,4 +1,4 @@
-// When the searcher purges deleted words from its index.
+// Tests when the searcher may purge deleted words from the search index.
 #include "node/purge_schedule.h"
 
 #include <gtest/gtest.h>

@@ -1,5 +1,5 @@
-// RaftLog by hand (rules 10, 11 and 16): ticks, batches that come back when the test says so, and two peers
-// that answer or do not. No disk, no thread, no clock.
+// Tests RaftLog without a disk, threads or a clock (rules 10, 11 and 16). Each test supplies the ticks,
+// decides when batches are persisted, and simulates the responses of two peers.
 #include "node/raft_log.h"
 
 #include <gtest/gtest.h>
@@ -16,7 +16,7 @@
 namespace parley::node::testing {
 namespace {
 
-constexpr int kStallTicks = 8;  // more than half an election timeout
+constexpr int kStallTicks = 8;  // More than half an election timeout.
 
 class KeptWorld final : public RaftWorld {
  public:
@@ -42,7 +42,8 @@ class RaftLogTest : public ::testing::Test {
 
   [[nodiscard]] static raft::Config config() { return {.self = raft::testing::member(1), .seed = 1}; }
 
-  // What came of it goes to the world; the peers answer what was sent to them, if they are alive.
+  // Processes the log's output. If `peers_answer` is set, the peers grant or acknowledge each request that
+  // was sent to them.
   void take(bool peers_answer = true) {
     (void)log_.take_output(SteadyTime());
     for (const raft::Message& message : std::exchange(world_.sent, {})) {
@@ -87,7 +88,7 @@ class RaftLogTest : public ::testing::Test {
     ASSERT_TRUE(log_.status().is_leader);
     ASSERT_TRUE(log_.status().can_commit);
   }
-  // Entry `index` from the leader 2.
+  // Delivers entry `index` from node 2, which acts as the leader.
   void append(std::uint64_t index) {
     log_.step({.from = raft::testing::member(2),
                .to = raft::testing::member(1),
@@ -125,7 +126,7 @@ class RaftLogTest : public ::testing::Test {
   }
 };
 
-TEST_F(RaftLogTest, AStallOfTheDiskIsOverWithTheWriteThatHungThoughOthersAreOnTheirWay) {
+TEST_F(RaftLogTest, DiskStallEndsWhenSlowWriteCompletesDespiteNewerWrites) {
   append(2);
   tick(kStallTicks);
   ASSERT_NE(log_.why_not_leading(), "");
@@ -133,7 +134,7 @@ TEST_F(RaftLogTest, AStallOfTheDiskIsOverWithTheWriteThatHungThoughOthersAreOnTh
   log_.persisted(world_.last_batch - 1);
   tick();
   EXPECT_EQ(log_.why_not_leading(), "");
-  // Under load there is never a tick that finds nothing under way.
+  // Under load, some write is in flight at every tick. That must not count as a stall.
   for (std::uint64_t index = 4; index < 40; ++index) {
     append(index);
     log_.persisted(world_.last_batch - 1);
@@ -142,11 +143,11 @@ TEST_F(RaftLogTest, AStallOfTheDiskIsOverWithTheWriteThatHungThoughOthersAreOnTh
   }
 }
 
-TEST_F(RaftLogTest, AProcessThatStoodStillTakesThatForOneTickOfItsDisk) {
+TEST_F(RaftLogTest, PausedProcessDoesNotCountAsDiskStall) {
   lead();
   ASSERT_TRUE(log_.propose(base::Payload("x")));
   take();
-  // However much later: the core loop calls once.
+  // However long the process was paused, the core loop calls tick() only once afterwards.
   tick();
   EXPECT_EQ(log_.why_not_leading(), "");
   EXPECT_EQ(timeouts_now_, 0);
@@ -157,7 +158,7 @@ TEST_F(RaftLogTest, AProcessThatStoodStillTakesThatForOneTickOfItsDisk) {
   EXPECT_GT(timeouts_now_, 0);
 }
 
-TEST_F(RaftLogTest, ALeaderThatCannotApplyTakesNothingUntilItHasSteppedDown) {
+TEST_F(RaftLogTest, LeaderThatCannotApplyRejectsProposalsWhileHandingOver) {
   lead();
   log_.may_lead(false);
   decide(steward_.abdicate(log_.core(), fitness()));

@@ -1,4 +1,5 @@
-// A linearizable read waits for a barrier that was asked for after it came; a failed one is asked for again.
+// Tests ReadRouter. A linearizable read must wait for a read barrier that was requested after the read
+// arrived. A barrier that fails is requested again.
 #include "node/read_router.h"
 
 #include <gmock/gmock.h>
@@ -36,7 +37,7 @@ class ReadRouterTest : public ::testing::Test {
     ask();
   }
   void ask() { router_.ask(now_, boot_now_); }
-  // The machine sleeps: its monotonic clock stands still.
+  // Simulates a suspended machine: the boot clock advances, but the monotonic clock does not.
   void machine_is_off_for(milliseconds time) { boot_now_ += time; }
 
   SteadyTime now_{milliseconds(1'000'000)};
@@ -45,7 +46,7 @@ class ReadRouterTest : public ::testing::Test {
   ReadRouter router_{log_, ReadLimits{}, now_};
 };
 
-TEST_F(ReadRouterTest, ReadsOfOneTurnShareABarrierAndLaterOnesDoNot) {
+TEST_F(ReadRouterTest, ReadsShareBarrierOnlyIfTheyArriveBeforeItIsRequested) {
   static_cast<void>(submit());
   static_cast<void>(submit());
   ask();
@@ -60,8 +61,8 @@ TEST_F(ReadRouterTest, ReadsOfOneTurnShareABarrierAndLaterOnesDoNot) {
   EXPECT_EQ(ready[0].asked_at, boot_now_);
 }
 
-// The answer tells of the time before.
-TEST_F(ReadRouterTest, AnAnswerThatComesAfterASleepIsAsOldAsTheSleep) {
+// The result of a barrier shows only that the data was current when the barrier was requested.
+TEST_F(ReadRouterTest, BarrierResultAfterSuspendKeepsItsRequestTime) {
   const BootTime asked_at = boot_now_;
   static_cast<void>(submit());
   ask();
@@ -71,7 +72,7 @@ TEST_F(ReadRouterTest, AnAnswerThatComesAfterASleepIsAsOldAsTheSleep) {
   EXPECT_EQ(ready[0].asked_at, asked_at);
 }
 
-TEST_F(ReadRouterTest, AFailedBarrierIsAskedForAgain) {
+TEST_F(ReadRouterTest, RetriesFailedBarrier) {
   static_cast<void>(submit());
   ask();
   EXPECT_THAT(router_.on_answers({{log_.barriers[0], std::nullopt}}), IsEmpty());
@@ -80,7 +81,7 @@ TEST_F(ReadRouterTest, AFailedBarrierIsAskedForAgain) {
   EXPECT_THAT(router_.on_answers({{log_.barriers[1], base::Position(4)}})[0].reads, SizeIs(1));
 }
 
-TEST_F(ReadRouterTest, ALostBarrierIsAskedForAgainAndItsLateAnswerIsNone) {
+TEST_F(ReadRouterTest, RetriesOverdueBarrierAndIgnoresItsLateResult) {
   static_cast<void>(submit());
   ask();
   pass(milliseconds(450));
@@ -89,7 +90,7 @@ TEST_F(ReadRouterTest, ALostBarrierIsAskedForAgainAndItsLateAnswerIsNone) {
   EXPECT_THAT(router_.on_answers({{log_.barriers[1], base::Position(4)}}), SizeIs(1));
 }
 
-TEST_F(ReadRouterTest, AfterAChangeOfLeaderTheNewOneIsAsked) {
+TEST_F(ReadRouterTest, RetriesBarrierAfterLeaderChange) {
   static_cast<void>(submit());
   ask();
   log_.follow(member(3), 6);
@@ -98,7 +99,7 @@ TEST_F(ReadRouterTest, AfterAChangeOfLeaderTheNewOneIsAsked) {
   EXPECT_THAT(log_.barriers, SizeIs(2));
 }
 
-TEST_F(ReadRouterTest, WithoutALeaderForTwoSecondsUnavailableAtOnce) {
+TEST_F(ReadRouterTest, FailsReadsAfterTwoSecondsWithoutLeader) {
   log_.follow(std::nullopt, 6);
   router_.on_status(log_.now, now_);
   const auto early = submit();
@@ -113,7 +114,7 @@ TEST_F(ReadRouterTest, WithoutALeaderForTwoSecondsUnavailableAtOnce) {
   EXPECT_TRUE(late->has_value());
 }
 
-TEST_F(ReadRouterTest, ADeadlineEndsIt) {
+TEST_F(ReadRouterTest, FailsReadAtItsDeadline) {
   const auto read = submit(milliseconds(300));
   ask();
   pass(milliseconds(450));
@@ -121,7 +122,8 @@ TEST_F(ReadRouterTest, ADeadlineEndsIt) {
   EXPECT_EQ((*read)->code, base::Code::deadline_exceeded);
 }
 
-TEST_F(ReadRouterTest, WhileNobodyReadsAProbeTellsTheAge) {
+// A probe is a barrier without reads. It keeps the reported age of stale reads low.
+TEST_F(ReadRouterTest, SendsPeriodicProbesWhileThereAreNoReads) {
   pass(milliseconds(20));
   ASSERT_THAT(log_.barriers, SizeIs(1)) << "a new leader is asked soon";
   static_cast<void>(router_.on_answers({{log_.barriers[0], base::Position(4)}}));

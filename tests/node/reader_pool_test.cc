@@ -1,4 +1,5 @@
-// ReaderPool on a state file that somebody has replaced, or that is being made again.
+// Tests that ReaderPool refuses to read a state file that was replaced by a wrong one, or is still being
+// rebuilt.
 #include "node/reader_pool.h"
 
 #include <gtest/gtest.h>
@@ -69,8 +70,9 @@ class ReaderPoolTest : public ::testing::Test {
   std::optional<ReaderPool> pool_;
 };
 
-// It would satisfy whatever a read needs, with what this node has never heard of.
-TEST_F(ReaderPoolTest, AStateAheadOfTheLogIsNotRead) {
+// A state that is ahead of the log would satisfy any read's minimum position, but with entries that this node
+// never stored.
+TEST_F(ReaderPoolTest, RefusesToReadStateAheadOfLog) {
   ASSERT_NO_FATAL_FAILURE(run_up_to(6));
   log_end_ = 5;
   start();
@@ -80,10 +82,11 @@ TEST_F(ReaderPoolTest, AStateAheadOfTheLogIsNotRead) {
   expect_read_at(6, 3);
 }
 
-// 1. A stale read is handed over, and needs what is readable then. 2. More becomes readable, and a leader
-// vouches for it; the state breaks and is made again. 3. The read's turn comes: its age would be that of
-// more than it sees.
-TEST_F(ReaderPoolTest, AStateThatIsNotAsFarAsWasReadableOnceIsNotRead) {
+// 1. A stale read is queued. Its minimum position is 6, which is what the state has committed at that time.
+// 2. The state reaches position 10, and the age of stale reads is updated to match.
+// 3. The state fails, and has been rebuilt only up to position 6 when the read runs.
+// The read must fail, because it would report the age of data that it cannot see.
+TEST_F(ReaderPoolTest, RefusesToReadStateBehindPreviouslyCommittedPosition) {
   ASSERT_NO_FATAL_FAILURE(run_up_to(6));
   start();
   progress_.committed = 6;

@@ -1,5 +1,5 @@
-// One replica by itself, on a transport that the test leads by hand: what it says to its peers, and what it
-// does with what they say.
+// Tests a single Replica. The test acts as its peer through a fake transport, and checks what the replica
+// sends and how it handles the messages that it receives.
 #include "node/replica.h"
 
 #include <gmock/gmock.h>
@@ -24,7 +24,7 @@ using ::testing::SizeIs;
 
 constexpr std::size_t kMaxPeerMessages = 4;
 
-// Takes everything, and keeps what is of a kind that the tests ask for.
+// Accepts every outgoing message, and records the forward ids of forwarded writes and of replies to them.
 class HandTransport final : public Transport {
  public:
   void start(Hello hello, PeerHandler& handler) override {
@@ -52,7 +52,7 @@ class HandTransport final : public Transport {
   }
   void flush() override {}
 
-  // Only while the replica lives.
+  // The next two methods may be called only while the replica is running.
   void say(const raft::Member& from, std::vector<PeerMessage> messages) {
     handler()->on_messages({.member = from}, std::move(messages));
   }
@@ -83,7 +83,7 @@ class HandTransport final : public Transport {
   std::vector<std::uint64_t> replied_;
 };
 
-// Whoever passes it waits while it is closed, and is counted.
+// Blocks the threads that call pass() while the gate is closed, and counts them.
 class Gate {
  public:
   void pass() {
@@ -119,7 +119,7 @@ class ReplicaTest : public ::testing::Test {
       replica_->kill();
     }
   }
-  // Node 2 of two, of which the test is the other.
+  // Starts the replica as node 2 of a two-node cluster. The test acts as node 1.
   void start() {
     ReplicaOptions options;
     options.id = base::NodeId(2);
@@ -128,8 +128,9 @@ class ReplicaTest : public ::testing::Test {
     options.peer_address = "b:1";
     options.log.segment_size_bytes = 256UL * 1024;
     options.limits.max_peer_messages = kMaxPeerMessages;
-    options.limits.no_leader_answer = std::chrono::minutes(1);  // a busy machine is no bug
-    // The core thread asks for it with every tick: the one place where a test can hold that thread.
+    options.limits.no_leader_answer = std::chrono::minutes(1);  // Tolerates a busy test machine.
+    // The core thread reads the wall clock at every tick. This is the only hook through which a test can
+    // block that thread.
     options.wall_clock = [this] {
       core_gate_.pass();
       return unix_ms();
@@ -143,7 +144,7 @@ class ReplicaTest : public ::testing::Test {
     replica_->kill();
     replica_.reset();
   }
-  // The test's node founds the cluster and leads it.
+  // Bootstraps the cluster as node 1, and sends heartbeats until the replica follows node 1.
   void follow() {
     raft::Founding founding;
     founding.configuration.voters = {leader_, transport_->hello().self};
@@ -158,13 +159,13 @@ class ReplicaTest : public ::testing::Test {
     }));
   }
   void beat() {
-    transport_->say(
-        leader_, {RaftMessage{.message = {.from = leader_,
-                                          .to = transport_->hello().self,
-                                          .term = raft::Term(1'000'000),  // beyond any that it campaigned in
-                                          .body = raft::HeartbeatRequest{.commit = {}, .round = 0}}}});
+    transport_->say(leader_,
+                    {RaftMessage{.message = {.from = leader_,
+                                             .to = transport_->hello().self,
+                                             .term = raft::Term(1'000'000),  // Above any term of the replica.
+                                             .body = raft::HeartbeatRequest{.commit = {}, .round = 0}}}});
   }
-  // The id that the first write of a client of this life is forwarded under.
+  // Submits a write, and returns the first forward id that the replica has used in this process run.
   [[nodiscard]] std::uint64_t first_forward_id() {
     replica_->write(chat::Tick{}, std::chrono::steady_clock::now() + std::chrono::minutes(1),
                     [](const base::Result<chat::CommandResult>&) {});
@@ -188,10 +189,11 @@ class ReplicaTest : public ::testing::Test {
   std::unique_ptr<Replica> replica_;
 };
 
-// 1. A node forwards a write, dies and comes back. 2. Were the ids of its lives the same, the answer to the
-// first write would be told to another client.
-TEST_F(ReplicaTest, EveryLifeForwardsUnderIdsOfItsOwn) {
-  constexpr std::uint64_t kSmall = 1ULL << 32;  // which a random one is once in two thousand million starts
+// A node forwards a write, is killed and restarts. If it then reused its forward ids, the leader's reply to
+// the old write could be delivered to another client.
+TEST_F(ReplicaTest, EachProcessRunUsesDifferentForwardIds) {
+  // A random first id is below this only once in two billion starts.
+  constexpr std::uint64_t kSmall = 1ULL << 32;
   std::set<std::uint64_t> first_ids;
   ASSERT_NO_FATAL_FAILURE(start());
   ASSERT_NO_FATAL_FAILURE(follow());
@@ -207,19 +209,21 @@ TEST_F(ReplicaTest, EveryLifeForwardsUnderIdsOfItsOwn) {
   EXPECT_GE(*first_ids.begin(), kSmall);
 }
 
-// The core thread stands still. What peers say beyond the bound is dropped; they say it again, and the node
-// goes on.
-TEST_F(ReplicaTest, PeersMessagesBeyondTheirBoundAreDroppedAndTheNodeGoesOn) {
+// While the core thread is blocked, peer messages beyond the limit are dropped. Afterwards the peer sends
+// them again, and the node processes them.
+TEST_F(ReplicaTest, DropsPeerMessagesBeyondLimitAndRecovers) {
   ASSERT_NO_FATAL_FAILURE(start());
   ASSERT_NO_FATAL_FAILURE(follow());
   core_gate_.set_open(false);
   ASSERT_TRUE(wait_until([&] { return core_gate_.waiting() > 0; }));
-  // What came before may still hold places: that, too, is bounded.
+  // Earlier messages may still hold some of the permits, so fewer than kMaxPeerMessages of these may be
+  // accepted.
   for (std::uint64_t id = 1; id <= 10 * kMaxPeerMessages; ++id) {
     transport_->say(leader_, {forward(id)});
   }
   core_gate_.set_open(true);
-  // It does not lead, and says so to each that it has heard.
+  // The replica is not the leader, so it rejects each forwarded write that it accepted with a reply. Once
+  // write 1000 has a reply, all earlier replies have been sent.
   ASSERT_TRUE(wait_until([&] {
     transport_->say(leader_, {forward(1'000)});
     const auto replied = transport_->replied();
@@ -229,7 +233,7 @@ TEST_F(ReplicaTest, PeersMessagesBeyondTheirBoundAreDroppedAndTheNodeGoesOn) {
   std::erase(heard, 1'000U);
   EXPECT_LE(heard.size(), kMaxPeerMessages);
   EXPECT_TRUE(std::ranges::is_sorted(heard)) << "the last were dropped, and nothing changed places";
-  // Said again, what was dropped is heard.
+  // The dropped messages are processed when they are sent again.
   for (std::uint64_t id = 1; id <= 10 * kMaxPeerMessages; ++id) {
     EXPECT_TRUE(wait_until([&] {
       transport_->say(leader_, {forward(id)});
@@ -239,8 +243,9 @@ TEST_F(ReplicaTest, PeersMessagesBeyondTheirBoundAreDroppedAndTheNodeGoesOn) {
   }
 }
 
-// Whose log it is stands in the compaction point; the state has the rest.
-TEST(Replica, StartsWhereTheLogNoLongerHasEntryOne) {
+// Once entry 1 is compacted, the bootstrap record comes from the compaction point, and the compacted commands
+// are in the state.
+TEST(Replica, StartsAfterEntryOneWasCompacted) {
   TestCluster cluster(1);
   cluster.start(1);
   const TestUser anna = cluster.make_user(1, "anna");
@@ -254,11 +259,10 @@ TEST(Replica, StartsWhereTheLogNoLongerHasEntryOne) {
     const auto first = opened->log.read(raft::Index(1), 1);
     const auto founding = raft::decode_founding(first->front().data.view());
     const raft::RecoveredLog& log = opened->recovered.log;
-    ASSERT_TRUE(
-        opened->log.compact({.index = before->position,  // what came after may be stored, and not applied
-                             .term = log.terms.back().term,
-                             .configuration = founding->configuration,
-                             .founding = *founding}));
+    ASSERT_TRUE(opened->log.compact({.index = before->position,  // Later entries may not be applied yet.
+                                     .term = log.terms.back().term,
+                                     .configuration = founding->configuration,
+                                     .founding = *founding}));
   }
   cluster.start(1);
   ASSERT_TRUE(cluster.write_until_known(1, cluster.message(anna, anna, "after")));

@@ -1,4 +1,5 @@
-// SnapshotGiver and SnapshotTaker by hand: what they ask of the rest of the node, at times that a test says.
+// Tests SnapshotSender and SnapshotReceiver without threads or a disk. Each test sets the time, and checks
+// which jobs and messages they produce.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -57,7 +58,8 @@ class KeptJobs final : public StatePorts {
 class SnapshotGiverTest : public ::testing::Test {
  protected:
   void ask(const SnapshotRequest& request) { giver_.on_request(member(2), request, core_, now_); }
-  // Somebody has asked for one.
+  // Requests a snapshot, and reports that the copy of the state is complete. `point` is nullopt if the log no
+  // longer has the copy's position.
   void make(std::uint64_t size_bytes, std::optional<raft::CompactionPoint> point) {
     ask({});
     giver_.on_copied(
@@ -74,7 +76,8 @@ class SnapshotGiverTest : public ::testing::Test {
   SnapshotGiver giver_{ports_, 17};
 };
 
-TEST_F(SnapshotGiverTest, KeepsACopyWhileWhoHasAllOfItVerifiesIt) {
+// A receiver sends no requests while it verifies a snapshot, which takes long for a large one.
+TEST_F(SnapshotGiverTest, KeepsLargeSnapshotWhileReceiverMayBeVerifyingIt) {
   make(10 * kGigabyte, point());
   now_ += seconds(120);
   giver_.tick(now_);
@@ -85,7 +88,8 @@ TEST_F(SnapshotGiverTest, KeepsACopyWhileWhoHasAllOfItVerifiesIt) {
   EXPECT_TRUE(ports_.has_dropped("copy-17.db"));
 }
 
-TEST_F(SnapshotGiverTest, MakesAnotherCopyForWhoCouldNotUseTheFirst) {
+// A receiver rejects a snapshot by requesting the offset at its end.
+TEST_F(SnapshotGiverTest, CreatesNewSnapshotAfterReceiverRejectsFirst) {
   make(kGigabyte, point());
   ask({.snapshot_id = 17, .offset_bytes = kGigabyte - 1});
   EXPECT_FALSE(ports_.has_dropped("copy-17.db"));
@@ -94,13 +98,14 @@ TEST_F(SnapshotGiverTest, MakesAnotherCopyForWhoCouldNotUseTheFirst) {
   EXPECT_EQ(ports_.copy_file, "copy-18.db");
 }
 
-TEST_F(SnapshotGiverTest, LeavesNoCopyBehindThatHasNoPlaceInTheLogAnyMore) {
+TEST_F(SnapshotGiverTest, DeletesSnapshotWhosePositionIsNoLongerInLog) {
   make(kGigabyte, std::nullopt);
   EXPECT_TRUE(ports_.has_dropped("copy-17.db"));
 }
 
-// Every attempt costs the disk, and a line of the log.
-TEST_F(SnapshotGiverTest, ACopyThatFoundNoRoomIsMadeOnceThereIsSome) {
+// The sender must not retry while space is still lacking, because each attempt causes disk writes and a log
+// message.
+TEST_F(SnapshotGiverTest, RetriesSnapshotOnlyOnceThereIsEnoughSpace) {
   ports_.free_bytes = kGigabyte / 2;
   ask({});
   giver_.on_copied({.id = 17, .position = {}, .size_bytes = kGigabyte, .why = "there is no room"}, {}, now_);
@@ -113,7 +118,7 @@ TEST_F(SnapshotGiverTest, ACopyThatFoundNoRoomIsMadeOnceThereIsSome) {
   EXPECT_EQ(ports_.copy_file, "copy-18.db");
 }
 
-TEST(SnapshotTakerTest, AStateForWhichThereIsNoRoomIsTakenOnceThereIsSome) {
+TEST(SnapshotReceiverTest, RetriesDownloadOnlyOnceThereIsEnoughSpace) {
   SteadyTime now{std::chrono::hours(1)};
   KeptJobs ports;
   ports.free_bytes = 5;
@@ -139,7 +144,7 @@ TEST(SnapshotTakerTest, AStateForWhichThereIsNoRoomIsTakenOnceThereIsSome) {
   EXPECT_EQ(ports.jobs.size(), 1U);
 }
 
-TEST(SnapshotTakerTest, SaysThatWhatItHasTakenIsOfNoUse) {
+TEST(SnapshotReceiverTest, ReportsUnusableSnapshotByRequestingItsEnd) {
   const SteadyTime now{std::chrono::hours(1)};
   KeptJobs ports;
   SnapshotTaker taker(ports, [] { return "state-2.db"; });

@@ -1,5 +1,5 @@
-// SnapshotTaker by hand: pieces are lost, damaged, late and doubled, and the file is whole all the same; what
-// has come is not asked for again.
+// Tests SnapshotReceiver on an unreliable link that loses, damages and duplicates pieces. The received file
+// must still be correct, and the transfer must resume after a fault instead of starting over.
 #include "node/snapshot_taker.h"
 
 #include <gtest/gtest.h>
@@ -18,7 +18,7 @@ using namespace std::chrono_literals;
 
 const raft::Member kGiver{base::NodeId(2), base::Incarnation(2)};
 
-// The other node, the disk, and a line that a seed makes bad.
+// Simulates the sender, the receiver's disk and the link between the nodes. The seed determines the faults.
 class World final : public StatePorts {
  public:
   explicit World(std::uint64_t seed, std::string state) : random_(seed), state_(std::move(state)) {}
@@ -33,7 +33,7 @@ class World final : public StatePorts {
   [[nodiscard]] bool copy_state(std::uint64_t, const std::string&) override { return false; }
   [[nodiscard]] bool work_on_snapshot(SnapshotJob& job) override {
     if (is_bad()) {
-      return false;  // its queue is full
+      return false;  // Simulates a full job queue.
     }
     if (const auto* keep = std::get_if<KeepPiece>(&job)) {
       if (keep->offset_bytes == 0) {
@@ -48,7 +48,7 @@ class World final : public StatePorts {
     return true;
   }
 
-  // What the giver answers and the disk reports, as far as it arrives.
+  // Answers the pending requests, with random faults, and reports the completed disk writes to the receiver.
   void pass_on(SnapshotTaker& taker, SteadyTime now) {
     for (const SnapshotRequest& request : std::exchange(requests_, {})) {
       SnapshotPiece piece = answer(request);
@@ -92,7 +92,7 @@ class World final : public StatePorts {
   std::deque<PieceKept> kept_;
 };
 
-TEST(SnapshotTaker, HasItWholeOverABadLine) {
+TEST(SnapshotReceiver, ReceivesCompleteFileOverUnreliableLink) {
   for (std::uint64_t seed = 1; seed <= 10; ++seed) {
     std::string state(12 * kSnapshotPieceBytes + 17, '\0');
     std::mt19937_64 random(seed);
@@ -114,7 +114,7 @@ TEST(SnapshotTaker, HasItWholeOverABadLine) {
   }
 }
 
-TEST(SnapshotTaker, AnOlderStateThanIsNeededIsNotTaken) {
+TEST(SnapshotReceiver, IgnoresSnapshotOlderThanRequired) {
   World world(1, "state");
   SnapshotTaker taker(world, [] { return std::string("state-2.db"); });
   SteadyTime now(1h);

@@ -1,4 +1,5 @@
-// Real nodes whose logs are compacted: who was away for too long, or has lost its state, gets another's.
+// Tests snapshots on running nodes with compacted logs. A node that was offline for too long, or has lost its
+// state, must receive a snapshot from another node.
 #include <gtest/gtest.h>
 
 #include <filesystem>
@@ -18,7 +19,7 @@ constexpr std::uint64_t kSegmentBytes = 64UL * 1024;
 
 class Snapshots : public ::testing::Test {
  protected:
-  // So little log stays that a hundred messages are too much to miss.
+  // The log is so short that a node which misses a hundred messages needs a snapshot.
   Snapshots()
       : cluster_(3, [](ReplicaOptions& options) {
           options.log.segment_size_bytes = kSegmentBytes;
@@ -38,7 +39,7 @@ class Snapshots : public ::testing::Test {
       bodies_.push_back(body);
     }
   }
-  // The segments that held the first entries are gone.
+  // Returns whether node `id` has deleted its first log segment.
   [[nodiscard]] bool is_compacted(std::uint32_t id) const {
     return !fs::exists(cluster_.folder(id) + "/log/00000000000000000001.log");
   }
@@ -64,7 +65,7 @@ class Snapshots : public ::testing::Test {
   std::vector<std::string> bodies_;
 };
 
-TEST_F(Snapshots, WhoMissedMoreThanTheLogHasGetsAStateAndWhatFollowsIt) {
+TEST_F(Snapshots, NodeBehindCompactedLogReceivesSnapshotAndLaterEntries) {
   const std::uint32_t leader = cluster_.wait_for_leader();
   const std::uint32_t away = cluster_.other_than(leader);
   cluster_.stop(away);
@@ -73,7 +74,7 @@ TEST_F(Snapshots, WhoMissedMoreThanTheLogHasGetsAStateAndWhatFollowsIt) {
   expect_all_at(away);
   EXPECT_TRUE(has_taken_state(away));
   EXPECT_FALSE(fs::exists(cluster_.folder(away) + "/state.db")) << "the state before it goes";
-  // And it goes on from there, over a restart, too.
+  // The node must keep working with the installed state, also after a restart.
   send(10);
   cluster_.kill(away);
   send(10);
@@ -81,7 +82,7 @@ TEST_F(Snapshots, WhoMissedMoreThanTheLogHasGetsAStateAndWhatFollowsIt) {
   expect_all_at(away);
 }
 
-TEST_F(Snapshots, AllStartAgainAfterTheirLogsWereCompacted) {
+TEST_F(Snapshots, AllNodesRestartFromCompactedLogsWithoutSnapshots) {
   for (const std::uint32_t id : {1U, 2U, 3U}) {
     send_until_compacted(id);
   }
@@ -95,7 +96,7 @@ TEST_F(Snapshots, AllStartAgainAfterTheirLogsWereCompacted) {
   }
 }
 
-TEST_F(Snapshots, ALostStateComesFromAnother) {
+TEST_F(Snapshots, LostStateIsReplacedBySnapshot) {
   const std::uint32_t leader = cluster_.wait_for_leader();
   const std::uint32_t loser = cluster_.other_than(leader);
   send_until_compacted(loser);
@@ -108,8 +109,9 @@ TEST_F(Snapshots, ALostStateComesFromAnother) {
   EXPECT_TRUE(has_taken_state(loser));
 }
 
-// SQLite itself would take most of them for other rows.
-TEST_F(Snapshots, AStateWithFlippedBitsGivesWayToAnothers) {
+// The test flips a bit in every page but the first. SQLite alone would miss most of these flips, and return
+// altered rows.
+TEST_F(Snapshots, StateWithFlippedBitsIsReplacedBySnapshot) {
   constexpr std::streamoff kPageBytes = 4096;
   const std::uint32_t leader = cluster_.wait_for_leader();
   const std::uint32_t damaged = cluster_.other_than(leader);
@@ -133,8 +135,9 @@ TEST_F(Snapshots, AStateWithFlippedBitsGivesWayToAnothers) {
   EXPECT_TRUE(wait_until([&] { return cluster_.node(damaged).status().trouble.empty(); }));
 }
 
-// Only the log knew that the state was no longer in state.db.
-TEST_F(Snapshots, TheStateOfALostLogIsKeptWhateverItsName) {
+// After a snapshot install, only the log records that the state is in state-2.db instead of state.db. If the
+// log is lost, that file must still be found and set aside.
+TEST_F(Snapshots, InstalledStateIsSetAsideWhenLogIsLost) {
   const std::uint32_t leader = cluster_.wait_for_leader();
   const std::uint32_t loser = cluster_.other_than(leader);
   cluster_.stop(loser);

@@ -1,4 +1,5 @@
-// How much room there is, for one node and for a cluster.
+// Tests how SpaceGauge classifies the free space of one disk, and how DiskQuota decides whether the cluster
+// has enough space to accept writes.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -16,7 +17,7 @@ Space look(SpaceGauge& gauge, std::uint64_t free_mib) {
   return gauge.look({.free_bytes = free_mib * kMiB, .size_bytes = 100'000 * kMiB});
 }
 
-TEST(SpaceGauge, GoesDownAtOnceAndUpWithAMargin) {
+TEST(SpaceGauge, LevelWorsensImmediatelyAndImprovesWithHysteresis) {
   SpaceGauge gauge;
   EXPECT_EQ(look(gauge, 256), Space::plenty);
   EXPECT_EQ(look(gauge, 255), Space::scarce);
@@ -28,14 +29,15 @@ TEST(SpaceGauge, GoesDownAtOnceAndUpWithAMargin) {
   EXPECT_EQ(look(gauge, 500), Space::plenty);
 }
 
-TEST(SpaceGauge, OfASmallDiskItKeepsAnEighth) {
+TEST(SpaceGauge, ReservesAnEighthOfSmallDisk) {
   SpaceGauge gauge;
   EXPECT_EQ(gauge.look({.free_bytes = 33 * kMiB, .size_bytes = 256 * kMiB}), Space::scarce);
   EXPECT_EQ(gauge.look({.free_bytes = 31 * kMiB, .size_bytes = 256 * kMiB}), Space::little);
   EXPECT_EQ(gauge.look({}), Space::plenty) << "of one without an end nothing";
 }
 
-// Node 1 of three, which leads alone as far as its core knows; all have answered.
+// Provides the Raft core of node 1, which has just been elected leader of three voters with the vote of
+// node 2.
 class SpaceKeeperTest : public ::testing::Test {
  protected:
   SpaceKeeperTest() {
@@ -65,7 +67,7 @@ class SpaceKeeperTest : public ::testing::Test {
   SpaceKeeper keeper_;
 };
 
-TEST_F(SpaceKeeperTest, WritesAreRefusedOnceAMajorityHasNoRoom) {
+TEST_F(SpaceKeeperTest, RefusesWritesOnceMajorityLacksSpace) {
   ASSERT_EQ(core_->role(), raft::Role::leader);
   EXPECT_EQ(keeper_.why_refused(*core_), "");
   keeper_.saw({.room = Space::none, .what = "12 MiB are free"});
@@ -79,7 +81,7 @@ TEST_F(SpaceKeeperTest, WritesAreRefusedOnceAMajorityHasNoRoom) {
   EXPECT_EQ(keeper_.trouble(), "");
 }
 
-TEST_F(SpaceKeeperTest, ANewLeaderBelievesTheLastOneUntilItHearsTheOthers) {
+TEST_F(SpaceKeeperTest, NewLeaderUsesPreviousLeadersLevelUntilPeersReport) {
   keeper_.saw({.room = Space::little, .what = "40 MiB are free"});
   keeper_.heard(member(2), Space::plenty);
   keeper_.told(Space::little);
@@ -90,7 +92,7 @@ TEST_F(SpaceKeeperTest, ANewLeaderBelievesTheLastOneUntilItHearsTheOthers) {
   EXPECT_EQ(keeper_.why_refused(*core_), "");
 }
 
-TEST_F(SpaceKeeperTest, ANewLeaderThatHasRoomItselfBelievesItToo) {
+TEST_F(SpaceKeeperTest, NewLeaderWithFreeSpaceAlsoUsesPreviousLeadersLevel) {
   keeper_.told(Space::none);
   keeper_.begins_to_lead();
   EXPECT_THAT(keeper_.why_refused(*core_), HasSubstr("The disks of most nodes are full"));

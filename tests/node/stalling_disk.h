@@ -1,5 +1,7 @@
-// StallingDisk: the real file system, whose syncs a test can count, hold up or fail, and which says that it
-// is full. Owned by: one test; outlives the node that uses it. Any thread.
+// StallingDisk wraps the real file system. A test can count, block or fail the syncs of its files, and can
+// make it report less free space than there is.
+//
+// Thread-safe. It must outlive the node that uses it.
 #pragma once
 
 #include <atomic>
@@ -14,16 +16,16 @@ namespace parley::node::testing {
 
 class StallingDisk final : public wal::FileSystem {
  public:
-  // While stalled, a sync does not return.
+  // While the disk is stalled, every sync of a file blocks.
   void set_stalled(bool stalled);
-  // From now on every sync fails with EIO.
+  // Makes all further syncs of files fail with EIO.
   void fail_syncs();
-  // From now on so much is free of a GiB, as far as it is asked.
+  // Makes the disk report a size of 1 GiB, of which `free_bytes` are free. Writes are not actually limited.
   void set_free_bytes(std::uint64_t free_bytes) { free_bytes_ = free_bytes; }
-  // That have ended well.
+  // Returns the number of file syncs that have succeeded.
   [[nodiscard]] std::uint64_t syncs() const { return syncs_; }
 
-  // FileSystem
+  // The wal::FileSystem interface.
   [[nodiscard]] wal::DiskResult<std::unique_ptr<wal::FolderLock>> lock_folder(
       const std::string& path) override;
   [[nodiscard]] wal::DiskResult<std::unique_ptr<wal::File>> create(const std::string& path) override;
@@ -35,7 +37,8 @@ class StallingDisk final : public wal::FileSystem {
   [[nodiscard]] wal::DiskResult<std::vector<std::string>> list(const std::string& path) override;
   [[nodiscard]] wal::DiskResult<wal::DiskRoom> room(const std::string& path) override;
 
-  // What a file's sync asks first: returns when it may go on; false: it fails.
+  // A file calls this before each sync. Blocks while the disk is stalled. Returns false if the sync must
+  // fail.
   [[nodiscard]] bool may_sync();
   void has_synced() { ++syncs_; }
 

@@ -1,4 +1,5 @@
-// Rule 13 among real nodes: one has another row than the rest, is found, and takes the state of another.
+// Tests rule 13 on running nodes. A row is changed in one node's state. The comparison of state hashes must
+// identify that node, which then replaces its state with a snapshot.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -30,7 +31,8 @@ class StateComparisonTest : public ::testing::Test {
   void send(const std::string& body) {
     ASSERT_TRUE(cluster_.write_until_known(cluster_.wait_for_leader(), cluster_.message(anna_, anna_, body)));
   }
-  // By id; empty: it was refused, or the leader changed.
+  // Has the leader compare the states, and returns each node's result in id order. The result is empty if the
+  // operation was refused or the leader changed.
   [[nodiscard]] std::vector<Likeness> verify() {
     std::promise<OrderOutcome> promise;
     cluster_.node(cluster_.wait_for_leader())
@@ -58,7 +60,8 @@ class StateComparisonTest : public ::testing::Test {
     cluster_.start(id);
     wait_until_all_are_in_touch();
   }
-  // As the leader sees it: who is not is not waited for.
+  // Waits until the leader sees all nodes as healthy, because a comparison does not wait for unreachable
+  // nodes.
   void wait_until_all_are_in_touch() {
     EXPECT_TRUE(wait_until([&] {
       const NodeStatus status = cluster_.node(cluster_.wait_for_leader()).status();
@@ -79,7 +82,7 @@ class StateComparisonTest : public ::testing::Test {
   TestUser anna_;
 };
 
-TEST_F(StateComparisonTest, AFollowerWithAnotherRowIsNamedAndTakesTheStateOfAnother) {
+TEST_F(StateComparisonTest, DivergedFollowerIsReportedAndReceivesSnapshot) {
   ASSERT_TRUE(wait_until([&] { return are_all_the_same(); }));
   const std::uint32_t wrong = cluster_.other_than(cluster_.wait_for_leader());
   change_a_row(wrong);
@@ -87,7 +90,7 @@ TEST_F(StateComparisonTest, AFollowerWithAnotherRowIsNamedAndTakesTheStateOfAnot
   expected[wrong - 1] = Likeness::differs;
   EXPECT_EQ(verify(), expected);
   expect_mended(wrong);
-  // Its log is no longer whole, and is good for a restart all the same.
+  // Installing the snapshot has compacted the node's log. The node must still be able to restart.
   cluster_.kill(wrong);
   send("again");
   cluster_.start(wrong);
@@ -95,7 +98,7 @@ TEST_F(StateComparisonTest, AFollowerWithAnotherRowIsNamedAndTakesTheStateOfAnot
   EXPECT_THAT(cluster_.inbox(wrong, ReadMode::linearizable, anna_), ElementsAre("hello", "again"));
 }
 
-TEST_F(StateComparisonTest, ALeaderWithAnotherRowLeadsNoMore) {
+TEST_F(StateComparisonTest, DivergedLeaderStopsLeading) {
   const std::uint32_t wrong = cluster_.wait_for_leader();
   change_a_row(wrong);
   ASSERT_TRUE(wait_until([&] {
@@ -114,8 +117,8 @@ TEST_F(StateComparisonTest, ALeaderWithAnotherRowLeadsNoMore) {
   expect_mended(wrong);
 }
 
-// It ended before it had another's.
-TEST_F(StateComparisonTest, AStateThatWasGivenUpIsNotUsedAfterARestart) {
+// Simulates a node that marked its state as diverged, and stopped before it had received a snapshot.
+TEST_F(StateComparisonTest, DivergedStateIsNotUsedAfterRestart) {
   const std::uint32_t wrong = cluster_.other_than(cluster_.wait_for_leader());
   change_a_row(wrong);
   cluster_.stop(wrong);
@@ -128,7 +131,7 @@ TEST_F(StateComparisonTest, AStateThatWasGivenUpIsNotUsedAfterARestart) {
   expect_mended(wrong);
 }
 
-TEST_F(StateComparisonTest, WhoIsSilentIsSaidToBe) {
+TEST_F(StateComparisonTest, ReportsKilledNodeAsUnreachable) {
   ASSERT_TRUE(wait_until([&] { return are_all_the_same(); }));
   const std::uint32_t silent = cluster_.other_than(cluster_.wait_for_leader());
   cluster_.kill(silent);

@@ -1,4 +1,5 @@
-// Rule 13, the decision: from what nodes have told, who has to take another's state.
+// Tests how the reported state hashes determine which nodes have diverged and must replace their state (rule
+// 13).
 #include "node/state_verdict.h"
 
 #include <gtest/gtest.h>
@@ -18,19 +19,20 @@ raft::Configuration voters(std::uint32_t count) {
   return members;
 }
 
-// What the log has led to, and what the rows are.
+// One node's report. The incremental hash is updated as entries are applied, and the recomputed hash is
+// calculated from the rows that are actually there.
 struct Told {
   std::uint64_t kept = 0;
   std::uint64_t counted = 0;
   std::int64_t version = 1;
 };
 constexpr Told kWell{7, 7};
-constexpr Told kChanged{7, 8};  // a row changed by itself
-constexpr Told kMisled{9, 9};   // an entry did something else here
+constexpr Told kChanged{7, 8};  // A row was changed outside the log.
+constexpr Told kMisled{9, 9};   // An entry had a different effect on this node.
 constexpr Told kOther{5, 5};
-constexpr Told kNewer{70, 70, 2};  // counts in another way
+constexpr Told kNewer{70, 70, 2};  // Uses a newer version of the hash.
 
-// By id from 1 on. What each of them is then.
+// Returns the verdict for each node, given the reports of nodes 1, 2, 3 and so on.
 std::vector<Likeness> judged(const std::vector<Told>& told, const raft::Configuration& members) {
   ToldStates states;
   for (const Told& one : told) {
@@ -50,7 +52,7 @@ std::vector<Likeness> judged(const std::vector<Told>& told, const raft::Configur
 using enum Likeness;
 using Likenesses = std::vector<Likeness>;
 
-TEST(StateVerdict, TheMajorityIsRight) {
+TEST(StateVerdict, MajorityDeterminesCorrectHash) {
   EXPECT_EQ(judged({kWell, kWell, kWell}, voters(3)), (Likenesses{same, same, same}));
   EXPECT_EQ(judged({kWell, kMisled, kWell}, voters(3)), (Likenesses{same, differs, same}));
   EXPECT_EQ(judged({kChanged, kWell, kWell}, voters(3)), (Likenesses{differs, same, same}));
@@ -58,37 +60,37 @@ TEST(StateVerdict, TheMajorityIsRight) {
             (Likenesses{differs, same, same, same, differs}));
 }
 
-TEST(StateVerdict, WhoHasNotToldCountsForNobody) {
+TEST(StateVerdict, MissingReportsDoNotCountTowardsMajority) {
   EXPECT_EQ(judged({kWell, kWell}, voters(3)), (Likenesses{same, same}));
   EXPECT_EQ(judged({kWell, kMisled}, voters(3)), (Likenesses{disputed, disputed}));
   EXPECT_EQ(judged({kWell, kWell, kMisled}, voters(5)), (Likenesses{disputed, disputed, disputed}));
   EXPECT_EQ(judged({kMisled}, voters(3)), (Likenesses{same})) << "nothing to compare it with";
 }
 
-TEST(StateVerdict, WithoutAMajorityNobodyIsRight) {
+TEST(StateVerdict, AllStatesAreDisputedWithoutMajority) {
   EXPECT_EQ(judged({kWell, kMisled, kOther}, voters(3)), (Likenesses{disputed, disputed, disputed}));
   EXPECT_EQ(judged({kWell, kMisled}, voters(2)), (Likenesses{disputed, disputed}));
 }
 
-// Its own log tells which of two has the row that changed.
-TEST(StateVerdict, ARowThatChangedByItselfIsKnownAmongTwo) {
+// Both nodes have the same incremental hash, which shows that the rows of the second node are wrong.
+TEST(StateVerdict, IdentifiesChangedRowAmongTwoVoters) {
   EXPECT_EQ(judged({kWell, kChanged}, voters(2)), (Likenesses{same, differs}));
 }
 
-// If all of them gave up what they have, nobody could lead.
-TEST(StateVerdict, MostOfTheVotersNeverGiveUp) {
+// If a majority of the voters discarded their states, no node could lead.
+TEST(StateVerdict, NeverMarksMajorityOfVotersAsDiverged) {
   EXPECT_EQ(judged({kChanged}, voters(1)), (Likenesses{disputed}));
   EXPECT_EQ(judged({kChanged, kChanged, kWell}, voters(3)), (Likenesses{disputed, disputed, disputed}));
 }
 
-TEST(StateVerdict, WhoOnlyLearnsIsJudgedAndDoesNotJudge) {
+TEST(StateVerdict, LearnersAreJudgedButDoNotCountTowardsMajority) {
   raft::Configuration members = voters(3);
   members.voters.pop_back();
   members.learners = {node(3), node(4)};
   EXPECT_EQ(judged({kWell, kWell, kMisled, kMisled}, members), (Likenesses{same, same, differs, differs}));
 }
 
-TEST(StateVerdict, BothHalvesOfAChangeAgree) {
+TEST(StateVerdict, JointConfigurationNeedsBothMajorities) {
   raft::Configuration members = voters(3);
   members.outgoing_voters = {node(3), node(4), node(5)};
   EXPECT_EQ(judged({kWell, kWell, kMisled, kMisled, kMisled}, members),
@@ -97,7 +99,7 @@ TEST(StateVerdict, BothHalvesOfAChangeAgree) {
             (Likenesses{same, same, same, same, differs}));
 }
 
-TEST(StateVerdict, WhoCountsInAnotherWayIsNotCompared) {
+TEST(StateVerdict, DoesNotCompareMissingHashesOrOtherHashVersions) {
   EXPECT_EQ(judged({kWell, kWell, kNewer}, voters(3)), (Likenesses{same, same, not_counted}));
   EXPECT_EQ(judged({kWell, kNewer}, voters(3)), (Likenesses{same, same}));
   const Told nothing{0, 0, 0};

@@ -1,5 +1,5 @@
-// Resuming watches, on a state of its own and the real hub: what they receive, and what it costs that
-// thousands resume at once.
+// Tests the replay of missed events, with a real WatchHub and state but no cluster. It checks which events a
+// resumed watch receives, and the cost when thousands of watches resume at once.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -32,7 +32,7 @@ using parley::testing::wait_until;
 
 base::Position at(std::uint64_t position) { return base::Position(position); }
 
-TEST(ReplayPlan, OneScanWhereItCostsNoMoreThanEachApart) {
+TEST(ReplayPlan, SharesScanUnlessIndividualReplaysAreCheaper) {
   const base::Position floor = at(100'000);
   const std::vector<base::Position> near = {at(99'000)};
   EXPECT_EQ(first_of_scan(near, floor, 2'000), 0U) << "alone, and near";
@@ -46,8 +46,8 @@ TEST(ReplayPlan, OneScanWhereItCostsNoMoreThanEachApart) {
   EXPECT_EQ(first_of_scan(reached, floor, 0), 0U);
 }
 
-// Reads of the state, one after another on a thread of their own, as a node's reader does. The test says when
-// they begin: what is asked before waits, however slow the machine is.
+// Runs the hub's reads one at a time on a separate thread, like a node's reader. No read runs until the test
+// calls start(), so the test can first register all its watches, however slow the machine is.
 class StateReads final : public WatchHub::World {
  public:
   explicit StateReads(chat::testing::World& world)
@@ -64,7 +64,7 @@ class StateReads final : public WatchHub::World {
     has_begun_ = true;
     has_begun_.notify_all();
   }
-  // Answers what was asked, and ends.
+  // Runs the queued reads, and then joins the thread.
   void stop() {
     begin();
     queue_.close();
@@ -119,7 +119,8 @@ class WatchResume : public ::testing::Test {
     reads_ = std::make_unique<StateReads>(world_);
   }
 
-  // `count` watches that all missed every message, the ring none of them: each is given all that is its own.
+  // Resumes `count` watches from before the first message. The event ring is empty, so all events come from
+  // the state. Expects that each watch receives exactly the number of events addressed to its account.
   void resume(std::size_t count, WatchLimits limits) {
     limits.heartbeat = std::chrono::minutes(10);
     WatchHub hub(*reads_, limits, world_.position());
@@ -159,27 +160,27 @@ class WatchResume : public ::testing::Test {
   std::unique_ptr<StateReads> reads_;
 };
 
-TEST_F(WatchResume, FiveThousandAtOnceShareTheirScans) {
+TEST_F(WatchResume, FiveThousandWatchesShareScans) {
   constexpr std::size_t kWatches = 5'000;
   resume(kWatches, {});
-  // A scan is kMessages / 500 pages. Who comes while one is under way shares the next, so it is a few scans,
-  // and were it ten, a hundredth of one for each watch.
+  // One scan reads kMessages / 500 = 6 pages. Watches that arrive during a scan share the next one, so there
+  // are only a few scans. The test allows ten.
   const std::ptrdiff_t pages = statements_with("FROM message WHERE id >");
   EXPECT_GE(pages, 6);
   EXPECT_LE(pages, 6 * 10);
-  // Two checks of the session for each watch, and the scans' rows: nothing else steps.
+  // The only reads are the pages of the scans and the session checks, which are done in batches.
   EXPECT_LE(reads_->reads(), 500U);
   RecordProperty("pages", static_cast<int>(pages));
   RecordProperty("reads", static_cast<int>(reads_->reads()));
   RecordProperty("steps", std::to_string(listener_.steps));
 }
 
-TEST_F(WatchResume, ApartTheyAreGivenTheSame) {
+TEST_F(WatchResume, IndividualReplaysDeliverAllEvents) {
   resume(30, {.replay_page = 7, .rows_apart = 0});
   EXPECT_EQ(statements_with("FROM message WHERE id >"), 0) << "no scan by id";
 }
 
-TEST_F(WatchResume, SomeApartAndOthersTogetherInSmallPages) {
+TEST_F(WatchResume, DeliversAllEventsWithSmallPagesAndCheapIndividualReplays) {
   resume(200, {.replay_page = 50, .rows_apart = kMessages / 100});
   EXPECT_GT(statements_with("FROM message WHERE id >"), 0);
 }
@@ -196,12 +197,13 @@ class WatchReplay : public ::testing::Test {
   void change_member(chat::RoomId room, chat::MemberChange change, const User& user) {
     world_.act<chat::ChangeMembers>(ann_, room, change, std::vector{user.id});
   }
-  // Adds an event that every watch receives, so that replay() can tell when it has everything.
+  // Adds an event that every watch receives, so that replay() can detect when the replay is complete.
   void finish() {
     world_.act<chat::SetProfile>(ann_, chat::FoldedName{"end", "end"});
     ASSERT_TRUE(world_.machine().commit().has_value());
   }
-  // What a watch from position 0 receives on a node that keeps the newest `ring_events` in memory.
+  // Returns what a watch from position 0 receives on a node that keeps the newest `ring_events` events in
+  // memory.
   std::shared_ptr<Collector> replay(const User& user, std::size_t ring_events,
                                     std::size_t rows_apart = 2'000) {
     StateReads reads(world_);
@@ -222,7 +224,7 @@ class WatchReplay : public ::testing::Test {
     }
     return values;
   }
-  // The bodies, quotes and file names in all events that a ring holds.
+  // Returns the message bodies, quotes and file names of all events in `ring`, one per line.
   static std::string texts_in(const EventRing& ring) {
     std::string texts;
     for (const chat::SharedEvent& event : ring.after(ring.floor())) {
@@ -318,7 +320,7 @@ TEST_F(WatchReplay, ARetractionExaminesOnlyTheEventsThatContainItsText) {
                                                ::testing::Not(::testing::HasSubstr("secret"))));
 }
 
-TEST_F(WatchReplay, ADeletedFilesNameLeavesAllEventsInMemory) {
+TEST_F(WatchReplay, DeletingFileRemovesItsNameFromEventsInMemory) {
   world_.apply(chat::RaiseFormat{});
   const chat::RoomId room = create_room("room", false);
   const chat::FileId file(

@@ -1,5 +1,5 @@
-// Watches: no gap and no repeat, whichever node serves them and whatever happens to it
-// (docs/architecture.md, Watches).
+// Tests that watches deliver every event exactly once and in order, also when they move between nodes and
+// when nodes fail (docs/architecture.md, "Watches").
 #include <fcntl.h>
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -46,7 +46,7 @@ class WatchTest : public ::testing::Test {
   TestUser bob_;
 };
 
-TEST_F(WatchTest, BeginsWithAHeartbeatAndGivesWhatComes) {
+TEST_F(WatchTest, StartsWithHeartbeatAndDeliversOnlyNewEvents) {
   begin(1);
   send(1, "before");
   auto sink = std::make_shared<Collector>();
@@ -58,14 +58,14 @@ TEST_F(WatchTest, BeginsWithAHeartbeatAndGivesWhatComes) {
   EXPECT_THAT(sink->bodies(), ElementsAre("one", "two"));
 }
 
-TEST_F(WatchTest, HeartbeatsComeWhileNothingHappens) {
+TEST_F(WatchTest, SendsHeartbeatsWhileIdle) {
   begin(1, [](ReplicaOptions& options) { options.limits.watch.heartbeat = std::chrono::milliseconds(50); });
   auto sink = std::make_shared<Collector>();
   const auto watch = cluster_->node(1).watch(start_of(bob_), sink);
   EXPECT_TRUE(wait_until([&] { return sink->heartbeats() >= 4; }));
 }
 
-TEST_F(WatchTest, NoCallComesAfterTheSubscriptionIsGone) {
+TEST_F(WatchTest, SinkIsNotCalledAfterSubscriptionIsDestroyed) {
   begin(1, [](ReplicaOptions& options) { options.limits.watch.heartbeat = std::chrono::milliseconds(20); });
   auto gone = std::make_shared<Collector>();
   auto stays = std::make_shared<Collector>();
@@ -80,8 +80,9 @@ TEST_F(WatchTest, NoCallComesAfterTheSubscriptionIsGone) {
   EXPECT_EQ(gone->heartbeats(), heartbeats);
 }
 
-// It goes on taking writes, which the others commit: its age is what tells its watchers to move.
-TEST_F(WatchTest, AFollowerWhoseDiskStallsTellsItsWatchersHowOldItIs) {
+// The stalled follower still forwards writes, and the other nodes commit them. So only the age in its
+// heartbeats shows clients that they should move to another node.
+TEST_F(WatchTest, FollowerWithStalledDiskReportsGrowingAge) {
   begin(3, [](ReplicaOptions& options) { options.limits.watch.heartbeat = std::chrono::milliseconds(50); });
   const std::uint32_t leader = cluster_->wait_for_leader();
   const std::uint32_t stalled = leader % 3 + 1;
@@ -101,7 +102,7 @@ TEST_F(WatchTest, AFollowerWhoseDiskStallsTellsItsWatchersHowOldItIs) {
   EXPECT_THAT(sink->bodies(), ElementsAre("late there", "by way of it"));
 }
 
-TEST_F(WatchTest, ResumesOnANodeThatWasRestartedFromItsState) {
+TEST_F(WatchTest, ResumesFromStateOfRestartedNode) {
   begin(3);
   auto sink = std::make_shared<Collector>();
   auto watch = cluster_->node(2).watch(start_of(bob_), sink);
@@ -121,9 +122,10 @@ TEST_F(WatchTest, ResumesOnANodeThatWasRestartedFromItsState) {
   EXPECT_EQ(resumed->resyncs(), 0);
 }
 
-// The state cannot be opened at the start, and can a moment later: it is ahead of what the core has given
-// out, which comes in small portions, and the ring has none of its events.
-TEST_F(WatchTest, AStateThatIsOpenedLateIsGoneOnWithAndItsEventsAreReplayed) {
+// The state cannot be opened at start-up, but can be a moment later. By then the core has delivered only a
+// few entries, because of the low flow limit, so the state is ahead of them. The event ring has none of the
+// state's events, so the watch must replay them from the state.
+TEST_F(WatchTest, ReplaysEventsFromStateThatWasOpenedLate) {
   begin(1, [](ReplicaOptions& options) {
     options.limits.flow.max_unapplied_bytes = 1000;
     options.limits.apply.reopen_after = std::chrono::milliseconds(50);
@@ -140,7 +142,7 @@ TEST_F(WatchTest, AStateThatIsOpenedLateIsGoneOnWithAndItsEventsAreReplayed) {
   cluster_->start(1);
   ASSERT_TRUE(wait_until([&] { return !cluster_->node(1).status().trouble.empty(); }));
   auto sink = std::make_shared<Collector>();
-  // In one step: in between, the node would make a new state.
+  // Swap the two atomically. If the path were missing for a moment, the node would create a new state.
   ASSERT_EQ(::renameat2(AT_FDCWD, (state + ".away").c_str(), AT_FDCWD, state.c_str(), RENAME_EXCHANGE), 0);
   static_cast<void>(cluster_->wait_for_leader());
   send(1, "after");
@@ -151,7 +153,7 @@ TEST_F(WatchTest, AStateThatIsOpenedLateIsGoneOnWithAndItsEventsAreReplayed) {
   EXPECT_EQ(sink->bodies().back(), "after");
 }
 
-TEST_F(WatchTest, PagesThroughALongReplayAndGoesOnLive) {
+TEST_F(WatchTest, ReplaysSeveralPagesAndThenDeliversLiveEvents) {
   begin(1, [](ReplicaOptions& options) {
     options.limits.watch.replay_page = 7;
     options.limits.watch.ring_events = 5;
@@ -177,7 +179,7 @@ TEST_F(WatchTest, PagesThroughALongReplayAndGoesOnLive) {
   EXPECT_EQ(resumed->bodies(), expected);
 }
 
-TEST_F(WatchTest, APositionAheadOfALaggingNodeIsWaitedFor) {
+TEST_F(WatchTest, WaitsUntilLaggingNodeReachesStartPosition) {
   begin(3);
   const std::uint32_t leader = cluster_->wait_for_leader();
   const std::uint32_t lagging = leader % 3 + 1;
@@ -196,7 +198,7 @@ TEST_F(WatchTest, APositionAheadOfALaggingNodeIsWaitedFor) {
   EXPECT_THAT(sink->bodies(), ElementsAre("new"));
 }
 
-TEST_F(WatchTest, AnotherClustersPositionGetsOneResyncAndGoesOnFromNow) {
+TEST_F(WatchTest, AnotherClustersPositionCausesOneResyncAndNoReplay) {
   begin(1);
   send(1, "old");
   auto sink = std::make_shared<Collector>();
@@ -210,7 +212,7 @@ TEST_F(WatchTest, AnotherClustersPositionGetsOneResyncAndGoesOnFromNow) {
   EXPECT_THAT(sink->bodies(), ElementsAre("new"));
 }
 
-TEST_F(WatchTest, EndsWithItsSessionAndNoOther) {
+TEST_F(WatchTest, LogoutEndsOnlyThatSessionsWatch) {
   begin(3);
   auto anna = std::make_shared<Collector>();
   auto bob = std::make_shared<Collector>();
@@ -225,7 +227,8 @@ TEST_F(WatchTest, EndsWithItsSessionAndNoOther) {
   EXPECT_TRUE(wait_until([&] { return anna->count() == 1; }));
   EXPECT_EQ(bob->count(), 0U);
   EXPECT_FALSE(anna->end());
-  // And none begins with it, with a position from before its end or without one.
+  // A new watch with the ended session must also end without events, even if it resumes from before the
+  // logout.
   for (const auto after : {std::optional(base::Position(2)), std::optional<base::Position>()}) {
     auto late = std::make_shared<Collector>();
     const auto again = cluster_->node(3).watch(start_of(bob_, after), late);
@@ -261,7 +264,7 @@ TEST_F(WatchTest, AStoppedNodeEndsItsWatches) {
   EXPECT_EQ(sink->end()->code, base::Code::unavailable);
 }
 
-TEST_F(WatchTest, MovedBetweenNodesWhileLeadersAreKilledItSeesEachMessageOnceInOrder) {
+TEST_F(WatchTest, DeliversEachMessageOnceInOrderAcrossNodesAndFailovers) {
   begin(3);
   auto first = std::make_shared<Collector>();
   auto watch = cluster_->node(1).watch(start_of(anna_), first);
@@ -309,7 +312,7 @@ chat::SharedEvent event_at(std::uint64_t position) {
   return std::make_shared<const chat::Event>(event);
 }
 
-// A state that answers no read until it is told to.
+// Holds all reads of the state until the test calls fail_reads().
 class SlowWorld final : public WatchHub::World {
  public:
   void read_applied(ReadCallback done) override {
@@ -335,7 +338,7 @@ class SlowWorld final : public WatchHub::World {
   std::vector<ReadCallback> reads_;
 };
 
-TEST(WatchHub, WhoComesFromAnotherClusterHearsNoPositionBeforeTheResync) {
+TEST(WatchHub, SendsNoHeartbeatToWatchFromOtherClusterBeforeResync) {
   SlowWorld world;
   WatchHub hub(world, {.heartbeat = std::chrono::milliseconds(10)}, base::Position(7));
   auto foreign = std::make_shared<Collector>();
@@ -353,7 +356,7 @@ TEST(WatchHub, WhoComesFromAnotherClusterHearsNoPositionBeforeTheResync) {
   }));
 }
 
-TEST(EventRing, HasEverythingAfterItsFloorAndDropsTheOldest) {
+TEST(EventRing, KeepsAllEventsAfterFloorAndDropsOldest) {
   EventRing ring(3, 1 << 20, base::Position(10));
   ring.push(base::Position(12), {event_at(11), event_at(12)});
   EXPECT_THAT(ring.after(base::Position(10)), SizeIs(2));
@@ -364,7 +367,7 @@ TEST(EventRing, HasEverythingAfterItsFloorAndDropsTheOldest) {
   EXPECT_THAT(ring.after(base::Position(12)), SizeIs(2));
 }
 
-TEST(EventRing, IsBoundedInBytesAsWell) {
+TEST(EventRing, LimitsTotalSizeInBytes) {
   EventRing ring(1000, 600, base::Position(0));
   for (std::uint64_t at = 1; at <= 10; ++at) {
     ring.push(base::Position(at), {event_at(at)});

@@ -1,5 +1,5 @@
-// Every write ends once, and "refused" is said only where nothing can have happened
-// (docs/protocol.md, rule 6).
+// Tests WriteRouter, which proposes writes or forwards them to the leader (docs/protocol.md, rule 6). Each
+// write completes exactly once, and is reported as refused only if no attempt can have had an effect.
 #include "node/write_router.h"
 
 #include <gmock/gmock.h>
@@ -73,7 +73,7 @@ class WriteRouterTest : public ::testing::Test {
                       now_};
 };
 
-TEST_F(WriteRouterTest, TheLeaderProposesAndTheEntryFindsItsWriter) {
+TEST_F(WriteRouterTest, LeaderProposesWriteAndAttachesWriterToEntry) {
   log_.lead(1, 5);
   status();
   const auto answer = submit();
@@ -85,7 +85,7 @@ TEST_F(WriteRouterTest, TheLeaderProposesAndTheEntryFindsItsWriter) {
   EXPECT_EQ(read_stamped_entry(items[0].entry.data.view())->command, chat::encode(chat::Tick{}));
 }
 
-TEST_F(WriteRouterTest, OnAFullDiskOnlyWhatMakesRoomIsTakenAndOnNoneNothing) {
+TEST_F(WriteRouterTest, AcceptsOnlyDeletionsWhenSpaceIsCriticalAndNothingWhenExhausted) {
   chat::DeleteMessages deletion{.message_ids = {chat::MessageId(1)}};
   deletion.request.id = base::make_request_id(1'700'000'000'000, {});
   deletion.authority = {chat::AccountId(1), {{1}}};
@@ -110,7 +110,7 @@ TEST_F(WriteRouterTest, OnAFullDiskOnlyWhatMakesRoomIsTakenAndOnNoneNothing) {
   EXPECT_THAT(log_.entries, SizeIs(2));
 }
 
-TEST_F(WriteRouterTest, AFollowerForwardsAndTellsTheResult) {
+TEST_F(WriteRouterTest, FollowerForwardsWriteAndReturnsResult) {
   log_.follow(member(2), 5);
   status();
   const auto answer = submit();
@@ -121,7 +121,7 @@ TEST_F(WriteRouterTest, AFollowerForwardsAndTellsTheResult) {
   EXPECT_EQ((**answer)->position, base::Position(7));
 }
 
-TEST_F(WriteRouterTest, AnAnswerOfAnotherLifeOfTheLeaderIsNone) {
+TEST_F(WriteRouterTest, IgnoresReplyFromOtherIncarnationOfLeader) {
   log_.follow(member(2), 5);
   status();
   const auto answer = submit();
@@ -129,7 +129,7 @@ TEST_F(WriteRouterTest, AnAnswerOfAnotherLifeOfTheLeaderIsNone) {
   EXPECT_FALSE(answer->has_value());
 }
 
-TEST_F(WriteRouterTest, AWriteWaitsForALeaderAndIsRefusedAfterTwoSecondsWithoutOne) {
+TEST_F(WriteRouterTest, RefusesWriteAfterTwoSecondsWithoutLeader) {
   const auto early = submit();
   EXPECT_FALSE(early->has_value());
   pass(milliseconds(1900));
@@ -142,7 +142,7 @@ TEST_F(WriteRouterTest, AWriteWaitsForALeaderAndIsRefusedAfterTwoSecondsWithoutO
   ASSERT_TRUE(late->has_value()) << "at once";
 }
 
-TEST_F(WriteRouterTest, WithoutALeaderWhatWasSentIsUnknown) {
+TEST_F(WriteRouterTest, ForwardedWriteFailsAsUnknownWithoutLeader) {
   log_.follow(member(2), 5);
   status();
   const auto answer = submit();
@@ -150,12 +150,12 @@ TEST_F(WriteRouterTest, WithoutALeaderWhatWasSentIsUnknown) {
   log_.follow(std::nullopt, 5);
   status();
   pass(milliseconds(2100));
-  // The link is still up as far as `send` knows, but nobody leads: it can go nowhere.
+  // Sending would still succeed, but there is no leader to which the write could be resent.
   ASSERT_TRUE(answer->has_value());
   EXPECT_EQ((*answer)->error().outcome, base::Outcome::unknown);
 }
 
-TEST_F(WriteRouterTest, TheSameBytesGoToTheNextLeader) {
+TEST_F(WriteRouterTest, ResendsSameBytesToNextLeader) {
   log_.follow(member(2), 5);
   status();
   const auto answer = submit();
@@ -169,7 +169,7 @@ TEST_F(WriteRouterTest, TheSameBytesGoToTheNextLeader) {
   EXPECT_TRUE(answer->has_value() && (*answer)->has_value());
 }
 
-// J6: the first leader takes the write and dies, the second refuses for overload.
+// J6: the first leader receives the write and dies. The second leader refuses it because of overload.
 TEST_F(WriteRouterTest, J6ARefusalNeverOverridesAnEarlierUnknown) {
   log_.follow(member(2), 5);
   status();
@@ -181,7 +181,7 @@ TEST_F(WriteRouterTest, J6ARefusalNeverOverridesAnEarlierUnknown) {
   EXPECT_EQ((*answer)->error().outcome, base::Outcome::unknown);
 }
 
-TEST_F(WriteRouterTest, J6TheSameWhereThisNodeIsTheSecondLeader) {
+TEST_F(WriteRouterTest, J6LocalRefusalAfterForwardingIsUnknown) {
   log_.follow(member(2), 5);
   status();
   const auto answer = submit();
@@ -193,7 +193,7 @@ TEST_F(WriteRouterTest, J6TheSameWhereThisNodeIsTheSecondLeader) {
   EXPECT_EQ((*answer)->error().outcome, base::Outcome::unknown);
 }
 
-TEST_F(WriteRouterTest, J6TheSameWhereThisNodeWasTheFirstLeader) {
+TEST_F(WriteRouterTest, J6RemoteRefusalAfterLocalProposalIsUnknown) {
   log_.lead(1, 5);
   status();
   const auto answer = submit();
@@ -205,7 +205,7 @@ TEST_F(WriteRouterTest, J6TheSameWhereThisNodeWasTheFirstLeader) {
   EXPECT_EQ((*answer)->error().outcome, base::Outcome::unknown);
 }
 
-TEST_F(WriteRouterTest, AFirstRefusalIsRefused) {
+TEST_F(WriteRouterTest, RefusalOfFirstAttemptIsReportedAsRefused) {
   log_.follow(member(2), 5);
   status();
   const auto answer = submit();
@@ -214,7 +214,7 @@ TEST_F(WriteRouterTest, AFirstRefusalIsRefused) {
   EXPECT_EQ((*answer)->error().outcome, base::Outcome::refused);
 }
 
-TEST_F(WriteRouterTest, WhatTheLeaderDidNotProposeIsSentAgainAndStaysRefusable) {
+TEST_F(WriteRouterTest, ResendsUnproposedWriteAndCanStillRefuseIt) {
   log_.follow(member(2), 5);
   status();
   const auto answer = submit();
@@ -227,7 +227,7 @@ TEST_F(WriteRouterTest, WhatTheLeaderDidNotProposeIsSentAgainAndStaysRefusable) 
   EXPECT_EQ((*answer)->error().outcome, base::Outcome::refused);
 }
 
-TEST_F(WriteRouterTest, WhatWasLostWithItsLeaderIsUnknownUntilAResultComes) {
+TEST_F(WriteRouterTest, WriteLostByLeaderTimesOutAsUnknown) {
   log_.follow(member(2), 5);
   status();
   const auto answer = submit(milliseconds(500));
@@ -239,7 +239,7 @@ TEST_F(WriteRouterTest, WhatWasLostWithItsLeaderIsUnknownUntilAResultComes) {
   EXPECT_EQ((*answer)->error().outcome, base::Outcome::unknown);
 }
 
-TEST_F(WriteRouterTest, ADeadlineBeforeAnythingWasSentIsRefused) {
+TEST_F(WriteRouterTest, UnsentWriteTimesOutAsRefused) {
   log_.follow(member(2), 5);
   status();
   can_send_ = false;
@@ -249,7 +249,7 @@ TEST_F(WriteRouterTest, ADeadlineBeforeAnythingWasSentIsRefused) {
   EXPECT_EQ((*answer)->error().outcome, base::Outcome::refused);
 }
 
-TEST_F(WriteRouterTest, ADeadlineOfAProposedWriteIsUnknownAndItsEntryGoesOn) {
+TEST_F(WriteRouterTest, ProposedWriteTimesOutAsUnknownAndEntryIsStillApplied) {
   log_.lead(1, 5);
   status();
   const auto answer = submit(milliseconds(500));
@@ -261,7 +261,7 @@ TEST_F(WriteRouterTest, ADeadlineOfAProposedWriteIsUnknownAndItsEntryGoesOn) {
   EXPECT_TRUE(std::holds_alternative<std::monostate>(items[0].writer));
 }
 
-TEST_F(WriteRouterTest, ALostAnswerIsAskedForAgain) {
+TEST_F(WriteRouterTest, ResendsWriteWhenReplyIsOverdue) {
   log_.follow(member(2), 5);
   status();
   const auto answer = submit();
@@ -272,8 +272,8 @@ TEST_F(WriteRouterTest, ALostAnswerIsAskedForAgain) {
   EXPECT_TRUE(answer->has_value() && (*answer)->has_value());
 }
 
-// A leader that takes longer than the wait before it is asked again is heard all the same.
-TEST_F(WriteRouterTest, AnAnswerThatComesAfterItWasAskedForAgainCounts) {
+// A slow leader may reply to the first attempt after the resend interval has passed.
+TEST_F(WriteRouterTest, AcceptsReplyToFirstAttemptAfterResend) {
   log_.follow(member(2), 5);
   status();
   const auto answer = submit();
@@ -283,7 +283,7 @@ TEST_F(WriteRouterTest, AnAnswerThatComesAfterItWasAskedForAgainCounts) {
   EXPECT_TRUE(answer->has_value() && (*answer)->has_value());
 }
 
-TEST_F(WriteRouterTest, WhatIsAskedForAgainIsNotProposedAgainWhileItIsUnderWay) {
+TEST_F(WriteRouterTest, DoesNotProposeResentWriteWhileItsEntryIsPending) {
   log_.lead(1, 5);
   status();
   const ForwardWrite write{
@@ -299,10 +299,10 @@ TEST_F(WriteRouterTest, WhatIsAskedForAgainIsNotProposedAgainWhileItIsUnderWay) 
   EXPECT_THAT(log_.entries, SizeIs(3)) << "its answer may have been lost";
 }
 
-// 1. A node forwards a write and is killed; it comes back while the leader still has that write's entry.
-// 2. Its new life forwards another client's write.
-// 3. The leader's answer to the first must not be told to the second.
-TEST_F(WriteRouterTest, AnAnswerForAnEarlierLifeOfThisNodeFindsNobody) {
+// 1. A node forwards a write and is killed. It restarts before the leader has replied to that write.
+// 2. The new process run forwards another client's write.
+// 3. The leader's reply to the first write must not be delivered to the second client.
+TEST_F(WriteRouterTest, IgnoresReplyMeantForEarlierProcessRun) {
   log_.follow(member(2), 5);
   status();
   static_cast<void>(submit());
@@ -326,8 +326,9 @@ TEST_F(WriteRouterTest, AnAnswerForAnEarlierLifeOfThisNodeFindsNobody) {
   EXPECT_TRUE(is_answered);
 }
 
-// The one verdict that a later attempt may find otherwise: the first one may still be executed.
-TEST_F(WriteRouterTest, AnIdAheadIsNoRefusalWhileAnEarlierAttemptMayBeUnderWay) {
+// The verdict that a request id is dated in the future can differ between attempts. So it is not final if an
+// earlier attempt may still be executed.
+TEST_F(WriteRouterTest, RequestIdAheadIsUnknownIfEarlierAttemptMayHaveHappened) {
   chat::CommandResult ahead = result(7);
   ahead.verdict = chat::Verdict::request_id_ahead;
   log_.follow(member(2), 5);
@@ -345,8 +346,9 @@ TEST_F(WriteRouterTest, AnIdAheadIsNoRefusalWhileAnEarlierAttemptMayBeUnderWay) 
   EXPECT_EQ((*second)->error().reason, "REQUEST_ID_AHEAD");
 }
 
-// Its result may be what was forgotten.
-TEST_F(WriteRouterTest, AForgottenIdDecidesNothingWhereThisNodeMayHaveSentTheWriteTwice) {
+// The first attempt may have been executed, and its stored result may be among those that the state has
+// forgotten.
+TEST_F(WriteRouterTest, ForgottenRequestIdIsUnknownIfEarlierAttemptMayHaveHappened) {
   chat::CommandResult forgotten = result(7);
   forgotten.verdict = chat::Verdict::request_id_forgotten;
   log_.follow(member(2), 5);
@@ -361,7 +363,7 @@ TEST_F(WriteRouterTest, AForgottenIdDecidesNothingWhereThisNodeMayHaveSentTheWri
   EXPECT_FALSE((*answer)->error().is_final());
 }
 
-TEST_F(WriteRouterTest, AnEntryOfAnotherLeaderAtTheSamePlaceIsNotTheWriters) {
+TEST_F(WriteRouterTest, DoesNotAttachWriterToEntryOfOtherTermAtSameIndex) {
   log_.lead(1, 5);
   status();
   const auto answer = submit();
@@ -372,7 +374,7 @@ TEST_F(WriteRouterTest, AnEntryOfAnotherLeaderAtTheSamePlaceIsNotTheWriters) {
   EXPECT_FALSE(answer->has_value()) << "it is proposed again";
 }
 
-TEST_F(WriteRouterTest, OriginsOfLostEntriesAreTold) {
+TEST_F(WriteRouterTest, ReportsForwardedWritesAsLostAfterLosingLeadership) {
   log_.lead(1, 5);
   status();
   router_.on_forward(
@@ -387,7 +389,7 @@ TEST_F(WriteRouterTest, OriginsOfLostEntriesAreTold) {
   EXPECT_EQ(std::get<ForwardFailure>(replied(0).answer), ForwardFailure::lost);
 }
 
-TEST_F(WriteRouterTest, ANodeThatDoesNotLeadProposesNothingForOthers) {
+TEST_F(WriteRouterTest, FollowerDoesNotProposeForwardedWrite) {
   log_.follow(member(2), 5);
   status();
   router_.on_forward(
@@ -396,7 +398,7 @@ TEST_F(WriteRouterTest, ANodeThatDoesNotLeadProposesNothingForOthers) {
   EXPECT_EQ(std::get<ForwardFailure>(replied(0).answer), ForwardFailure::not_proposed);
 }
 
-TEST_F(WriteRouterTest, BytesThatAreNoCommandStayOutOfTheLog) {
+TEST_F(WriteRouterTest, RejectsForwardedBytesThatAreNotACommand) {
   log_.lead(1, 5);
   status();
   router_.on_forward(member(3),
@@ -405,8 +407,8 @@ TEST_F(WriteRouterTest, BytesThatAreNoCommandStayOutOfTheLog) {
   EXPECT_EQ(std::get<base::Error>(replied(0).answer).code, base::Code::invalid_argument);
 }
 
-// Of this node's clients and of other nodes' together; what is committed makes room.
-TEST_F(WriteRouterTest, BeyondWhatMayWaitForAMajorityItIsRefused) {
+// The limit counts local and forwarded writes together. A write stops counting once its entry is committed.
+TEST_F(WriteRouterTest, RefusesWritesBeyondLimitOfUncommittedProposals) {
   log_.lead(1, 5);
   WriteRouter router{log_,
                      clock_,
@@ -449,7 +451,7 @@ TEST_F(WriteRouterTest, BeyondWhatMayWaitForAMajorityItIsRefused) {
   EXPECT_THAT(log_.entries, SizeIs(3));
 }
 
-TEST_F(WriteRouterTest, AtTheEndEverybodyIsToldWhatCanBeKnown) {
+TEST_F(WriteRouterTest, ShutdownFailsProposedWritesAsUnknownAndOthersAsRefused) {
   const auto waiting = submit();
   log_.lead(1, 5);
   log_.refusal = ProposeRefusal::handing_over;

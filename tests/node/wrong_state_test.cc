@@ -1,6 +1,6 @@
-// A state file that is not this node's: another cluster's, one that is ahead of the log, an old copy, one
-// from before the founding. Put in place while the node is down, or while it waits for its state to be
-// mended.
+// Tests a node whose state file does not match its log. The file belongs to another cluster, is ahead of the
+// log, is an old copy, or dates from before the bootstrap. It is put in place either while the node is
+// stopped, or while the node is retrying to open a broken state.
 #include <SQLiteCpp/Database.h>
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -24,13 +24,14 @@ using ::testing::StartsWith;
 
 constexpr std::chrono::milliseconds kReopenAfter{50};
 
-// Everything that was applied is in the one file then.
+// Opens and closes the state, which moves the contents of SQLite's WAL into the database file. That file can
+// then be copied alone.
 void gather_into_one_file(const std::string& path) {
   const auto opened = chat::StateMachine::open({.path = path, .vfs = {}});
   ASSERT_TRUE(opened.has_value()) << opened.error().what;
 }
 
-// A state of this cluster that has run `applied` entries.
+// Creates a state of cluster `cluster_id` that has applied `applied` entries.
 void make_state(const std::string& path, const base::ClusterId& cluster_id, std::uint64_t applied) {
   {
     const auto made = chat::StateMachine::open({.path = path, .vfs = {}});
@@ -60,7 +61,8 @@ class WrongState : public ::testing::Test {
   }
   [[nodiscard]] std::string state() const { return cluster_.folder(1) + "/state.db"; }
   [[nodiscard]] std::vector<std::string> inbox() { return cluster_.inbox(1, ReadMode::linearizable, anna_); }
-  // The state of a cluster of its own in which `stranger` has an account, ahead of this one's.
+  // Writes the state of a separate cluster to `to`. It has the account "stranger", and a higher position than
+  // this cluster has after SetUp().
   void make_strangers_state(const std::string& to) {
     TestCluster other(1);
     other.start_all();
@@ -79,12 +81,13 @@ class WrongState : public ::testing::Test {
     remove_state();
   }
   void remove_state() const {
-    // What a write-ahead log of another file holds must not be taken for this one's: the database goes last.
+    // Remove the database last. Otherwise the running node could create a new one and pair it with the old
+    // SQLite WAL.
     for (const char* suffix : {"-wal", "-shm", ""}) {
       fs::remove(state() + suffix);
     }
   }
-  // The node runs, and waits for a state that it can open.
+  // Restarts the node with a state of an unsupported version, so that the node keeps retrying to open it.
   void start_with_a_state_that_cannot_be_opened() {
     stop_and_take_state_away();
     SQLite::Database(state(), SQLite::OPEN_READWRITE | SQLite::OPEN_CREATE).exec("PRAGMA user_version = 999");
@@ -124,7 +127,7 @@ class WrongState : public ::testing::Test {
   TemporaryFolder elsewhere_;
 };
 
-TEST_F(WrongState, AtTheStartAnotherClustersIsKeptAsideAndThisOnesIsMadeAgain) {
+TEST_F(WrongState, AtStartupForeignStateIsSetAsideAndRebuilt) {
   const std::string strangers = elsewhere_.path() + "/strangers.db";
   ASSERT_NO_FATAL_FAILURE(make_strangers_state(strangers));
   stop_and_take_state_away();
@@ -134,7 +137,7 @@ TEST_F(WrongState, AtTheStartAnotherClustersIsKeptAsideAndThisOnesIsMadeAgain) {
   expect_no_stranger();
   EXPECT_TRUE(wait_until([&] { return trouble().empty(); })) << trouble();
   EXPECT_THAT(files(), Contains("state.db.of-another-cluster-0"));
-  // The same again, where this cluster is ahead of the other.
+  // Repeat the test, now with this cluster's log ahead of the foreign state.
   for (int i = 0; i < 40; ++i) {
     send("more");
   }
@@ -151,7 +154,7 @@ TEST_F(WrongState, AtTheStartAnotherClustersIsKeptAsideAndThisOnesIsMadeAgain) {
   EXPECT_NE((*kept)->cluster_id(), cluster_id_);
 }
 
-TEST_F(WrongState, PutInPlaceOfABrokenOneAnotherClustersIsNeitherUsedNorRead) {
+TEST_F(WrongState, RunningNodeRejectsStateOfAnotherCluster) {
   const std::string strangers = cluster_.folder(1) + "/state.db.strangers";
   ASSERT_NO_FATAL_FAILURE(make_strangers_state(strangers));
   ASSERT_NO_FATAL_FAILURE(start_with_a_state_that_cannot_be_opened());
@@ -165,7 +168,7 @@ TEST_F(WrongState, PutInPlaceOfABrokenOneAnotherClustersIsNeitherUsedNorRead) {
   expect_no_stranger();
 }
 
-TEST_F(WrongState, PutInPlaceOfABrokenOneAStateAheadOfTheLogIsNeitherUsedNorRead) {
+TEST_F(WrongState, RunningNodeRejectsStateAheadOfLog) {
   const std::string ahead = cluster_.folder(1) + "/state.db.ahead";
   ASSERT_NO_FATAL_FAILURE(make_state(ahead, cluster_id_, 10'000));
   ASSERT_NO_FATAL_FAILURE(start_with_a_state_that_cannot_be_opened());
@@ -177,7 +180,7 @@ TEST_F(WrongState, PutInPlaceOfABrokenOneAStateAheadOfTheLogIsNeitherUsedNorRead
   EXPECT_THAT(inbox(), ElementsAre("ours"));
 }
 
-TEST_F(WrongState, AStateAheadOfTheLogIsOneOfTwoThatDoNotBelongTogether) {
+TEST_F(WrongState, StateAheadOfLogPreventsStartup) {
   stop_and_take_state_away();
   ASSERT_NO_FATAL_FAILURE(make_state(state(), cluster_id_, 10'000));
   const auto files = wal::make_posix_file_system();
@@ -187,7 +190,7 @@ TEST_F(WrongState, AStateAheadOfTheLogIsOneOfTwoThatDoNotBelongTogether) {
   EXPECT_THAT(opened.error(), HasSubstr("do not belong together"));
 }
 
-TEST_F(WrongState, AnOldCopyIsBroughtUpToDateFromTheLog) {
+TEST_F(WrongState, OldCopyCatchesUpFromLog) {
   cluster_.stop(1);
   gather_into_one_file(state());
   const std::string old_copy = cluster_.folder(1) + "/state.db.old-copy";
@@ -198,14 +201,14 @@ TEST_F(WrongState, AnOldCopyIsBroughtUpToDateFromTheLog) {
   fs::copy_file(old_copy, state());
   cluster_.start(1);
   EXPECT_THAT(inbox(), ElementsAre("ours", "since then"));
-  // And the same in a node that runs.
+  // Repeat the test, now putting the old copy in place while the node is running.
   ASSERT_NO_FATAL_FAILURE(start_with_a_state_that_cannot_be_opened());
   fs::rename(old_copy, state());
   ASSERT_TRUE(wait_until([&] { return trouble().empty(); })) << trouble();
   EXPECT_THAT(inbox(), ElementsAre("ours", "since then"));
 }
 
-TEST_F(WrongState, OneFromBeforeTheFoundingGoesWithEveryLog) {
+TEST_F(WrongState, EmptyStateMatchesAnyLog) {
   stop_and_take_state_away();
   ASSERT_TRUE(chat::StateMachine::open({.path = state(), .vfs = {}}));
   cluster_.start(1);
@@ -213,9 +216,9 @@ TEST_F(WrongState, OneFromBeforeTheFoundingGoesWithEveryLog) {
   EXPECT_THAT(files(), Not(Contains(StartsWith("state.db.of-"))));
 }
 
-// What is applied is committed to the state's file later: after a kill that is behind the log, as it should
-// be.
-TEST_F(WrongState, OneThatWasCommittedLazilyIsThisNodesOwn) {
+// Applied entries are committed to the state file with a delay. So after a kill the state is normally behind
+// the log, and must not be set aside for that.
+TEST_F(WrongState, StateBehindLogAfterKillIsKept) {
   for (int i = 0; i < 3; ++i) {
     send("before the kill");
     cluster_.kill(1);
