@@ -1,3 +1,5 @@
+// Tests BlobService on three simulated nodes: replicating uploads, fetching and repairing blobs, deleting
+// unreferenced blobs, and readiness.
 #include <gmock/gmock.h>
 
 #include "base/limits.h"
@@ -11,7 +13,7 @@ using namespace std::chrono_literals;
 class Keepers : public ::testing::Test {
  protected:
   SimulatedNode& node(std::size_t id) { return cluster_.nodes.at(id - 1); }
-  // Both: "ok", or the reason why not.
+  // upload() and get() use `blob_` at node 1. Both return "ok", or the reason of the error.
   std::string upload() {
     std::string told;
     cluster_.upload(node(1), blob_, [&told](const auto& end) { told = end ? "ok" : end.error().reason; });
@@ -58,6 +60,7 @@ class Keepers : public ::testing::Test {
     }
     return node(id).is_ready();
   }
+  // Adds `count` blobs to the state that no node has.
   void name_lost_blobs(int count) {
     for (int i = 0; i < count; ++i) {
       cluster_.state[make_blob("lost " + std::to_string(i)).hash].is_stored = true;
@@ -70,7 +73,7 @@ class Keepers : public ::testing::Test {
   const Blob blob_ = make_blob("a picture");
 };
 
-TEST_F(Keepers, LearnersAndFullDisksDoNotCount) {
+TEST_F(Keepers, LearnersAndFullDisksDoNotCountTowardsUploadQuorum) {
   node(2).disk->set_capacity_bytes(100'000);
   EXPECT_EQ(upload(), "ok");
   EXPECT_FALSE(node(2).has(blob_));
@@ -86,7 +89,7 @@ TEST_F(Keepers, LearnersAndFullDisksDoNotCount) {
   EXPECT_EQ(upload(), "TOO_FEW_COPIES");
 }
 
-TEST_F(Keepers, AReaderGetsPastSilentNodesAndHearsWhatIsLost) {
+TEST_F(Keepers, ReadSkipsUnreachableNodesAndReportsLostBlob) {
   ASSERT_EQ(upload(), "ok");
   node(1).damage(blob_);
   node(2).is_cut_off = true;
@@ -98,7 +101,7 @@ TEST_F(Keepers, AReaderGetsPastSilentNodesAndHearsWhatIsLost) {
   EXPECT_EQ(get(), "FILE_LOST");
 }
 
-TEST_F(Keepers, RotIsMendedOnRequestAndUnaskedWithinSixDays) {
+TEST_F(Keepers, RepairsDamagedBlobOnRequestOrWithinSixDays) {
   ASSERT_EQ(upload(), "ok");
   node(2).damage(blob_);
   node(3).crash();
@@ -113,7 +116,7 @@ TEST_F(Keepers, RotIsMendedOnRequestAndUnaskedWithinSixDays) {
   EXPECT_TRUE(node(2).has(blob_));
 }
 
-TEST_F(Keepers, NothingGoesUnderABackupOrOfAnotherCluster) {
+TEST_F(Keepers, DeletesNothingDuringBackupOrInFolderOfAnotherCluster) {
   ASSERT_EQ(upload(), "ok");
   node(1).act([](Keeper& keeper) { keeper.patrol().hold(true); });
   node(2).view.cluster_id = {{2}};
@@ -126,7 +129,7 @@ TEST_F(Keepers, NothingGoesUnderABackupOrOfAnotherCluster) {
   EXPECT_FALSE(node(1).has(blob_));
 }
 
-TEST_F(Keepers, ASilentNodeHoldsNobodyUpAndItsLinkIsNotFilled) {
+TEST_F(Keepers, UnreachableNodeDoesNotDelayUploadsOrFillItsLink) {
   node(3).is_cut_off = true;
   int stored = 0;
   for (char fill = 0; fill < 8; ++fill) {
@@ -143,7 +146,7 @@ TEST_F(Keepers, ASilentNodeHoldsNobodyUpAndItsLinkIsNotFilled) {
   EXPECT_EQ(upload(), "ok");
 }
 
-TEST_F(Keepers, AWipedNodeSaysThatItLacksFilesUntilItHasAll) {
+TEST_F(Keepers, WipedNodeReportsMissingBlobsUntilItHasAll) {
   std::vector<Blob> blobs;
   for (int i = 0; i < 100; ++i) {
     cluster_.upload(node(1), blobs.emplace_back(make_blob(std::to_string(i))), [](const auto&) {});
@@ -164,13 +167,13 @@ TEST_F(Keepers, AWipedNodeSaysThatItLacksFilesUntilItHasAll) {
   node(3).act([](Keeper& keeper) { EXPECT_EQ(keeper.patrol().lacking(), 0U); });
 }
 
-TEST_F(Keepers, ARetryNeedsNoMoreRoom) {
+TEST_F(Keepers, RetriedUploadNeedsNoFreeSpace) {
   ASSERT_EQ(upload(), "ok");
   std::ranges::for_each(cluster_.nodes, [](SimulatedNode& each) { each.disk->set_capacity_bytes(100'000); });
   EXPECT_EQ(upload(), "ok");
 }
 
-TEST_F(Keepers, WhoLacksMuchRestsUntilANodeComes) {
+TEST_F(Keepers, ScrubberWithManyMissingBlobsPausesUntilPeerConnects) {
   ASSERT_EQ(upload(), "ok");
   for (int i = 0; i < 1'000; ++i) {
     cluster_.state[make_blob(std::to_string(i)).hash].is_stored = true;
@@ -197,7 +200,7 @@ TEST_F(Keepers, NodesWipedInTurnAreReadyOnlyWithAllBlobs) {
   }
 }
 
-TEST_F(Keepers, LostBlobsTakeNoRunningNodeOutOfService) {
+TEST_F(Keepers, LostBlobsDoNotMakeRunningNodesUnready) {
   name_lost_blobs(10);
   node(3).crash();
   cluster_.run_for(10s);
@@ -211,7 +214,7 @@ TEST_F(Keepers, LostBlobsTakeNoRunningNodeOutOfService) {
   EXPECT_EQ(survey(1).at(base::NodeId(3))->not_found.size(), 10U);
 }
 
-TEST_F(Keepers, ANodeWithAFullDiskBecomesReadyAndLeavesServiceToRefill) {
+TEST_F(Keepers, NodeWithFullDiskIsReadyExceptWhileItRefills) {
   const std::vector<Blob> blobs = upload_many(100);
   node(3).wipe();
   node(3).disk->set_capacity_bytes(100'000);
@@ -232,7 +235,8 @@ TEST_F(Keepers, AHangingPeerDelaysReadinessOnceAndNotForEachLostBlob) {
   EXPECT_TRUE(start_until_ready(3));
 }
 
-// Otherwise an operator would see three ready nodes, and could wipe the only copies.
+// Node 2 has the only copies. If it became ready before its peers noticed the blobs that they can now fetch,
+// an operator would see three ready nodes and might wipe node 2.
 TEST_F(Keepers, TheHolderOfTheOnlyCopiesIsNotReadyBeforeItsPeersNoticeThem) {
   node(3).crash();
   const std::vector<Blob> blobs = upload_many(100);
@@ -245,8 +249,8 @@ TEST_F(Keepers, TheHolderOfTheOnlyCopiesIsNotReadyBeforeItsPeersNoticeThem) {
   EXPECT_TRUE(!node(3).is_ready() || has_all(3, blobs));
 }
 
-TEST_F(Keepers, ARetriedSurveyContinuesTheRoundsOfTheAttemptBefore) {
-  name_lost_blobs(200);  // a round now takes seconds
+TEST_F(Keepers, RetriedSurveyContinuesRoundsOfPreviousAttempt) {
+  name_lost_blobs(200);  // This makes a scrubber round take several seconds.
   Reports reports;
   const auto have_all_finished = [&reports] {
     return !reports.empty() && std::ranges::all_of(reports, [](const auto& node) {

@@ -105,7 +105,8 @@ bool SimulatedNode::send(base::NodeId to, Message message) {
   return true;
 }
 
-// As old as a linearizable read may be.
+// Reads the state immediately, but delivers the result after a delay. The result is thus as old as a
+// linearizable read allows.
 void SimulatedNode::read_named(unsigned first_shelf) {
   std::optional<base::NamedBlobs> named;
   if (!is_cut_off && !cluster_.rng.chance(cluster_.trouble_percent)) {
@@ -144,7 +145,7 @@ void SimulatedCluster::upload(SimulatedNode& through, const Blob& blob,
   through.act([&](Keeper& keeper) {
     keeper.put(blob, now() + 9s,
                [this, hash = blob.hash, file, done, wipes_before = wipes](const base::Result<void>& end) {
-                 if (end && wipes != wipes_before) {  // the service would store the chunk again
+                 if (end && wipes != wipes_before) {  // The service would store the chunk again.
                    done(std::unexpected(base::Error{.code = base::Code::unavailable}));
                    return;
                  }

@@ -1,5 +1,5 @@
-// A few contents are uploaded, deleted and uploaded again among seeded faults. PARLEY_SEED, PARLEY_LIVES:
-// others, and more.
+// Uploads, deletes and uploads again a few blobs at random, while seeded faults are injected. PARLEY_SEED
+// sets the first seed, and PARLEY_LIVES sets the number of runs.
 #include <gtest/gtest.h>
 
 #include <algorithm>
@@ -12,6 +12,7 @@ namespace {
 
 using namespace std::chrono_literals;
 
+// One run with one seed, on a cluster of three to five nodes.
 class BlobLife {
  public:
   explicit BlobLife(std::uint64_t seed) : cluster_(3 + seed % 3, seed) {
@@ -41,7 +42,9 @@ class BlobLife {
     std::ranges::for_each(blobs_, [this](const Blob& each) { expect_majority(each); });
   }
 
-  // Nobody asks for anything but a check of what may have rotted.
+  // Ends all faults, and expects that the nodes by themselves fetch all stored blobs and delete all
+  // unreferenced ones. The only help that they get is a request to verify their blobs if one of them was
+  // damaged.
   void end() {
     cluster_.trouble_percent = 0;
     std::ranges::for_each(cluster_.nodes, heal);
@@ -55,7 +58,7 @@ class BlobLife {
     for (const Blob& blob : blobs_) {
       EXPECT_TRUE(!is_stored(blob) || copies(blob) == std::ssize(cluster_.nodes)) << "not fetched";
     }
-    cluster_.run_for(31min);  // what a failing disk has kept goes with the next round in any case
+    cluster_.run_for(31min);  // Long enough for a periodic round, which repeats failed deletions.
     for (const Blob& blob : blobs_) {
       EXPECT_TRUE(cluster_.state.contains(blob.hash) || copies(blob) == 0) << "not collected";
     }
@@ -72,7 +75,7 @@ class BlobLife {
       case 1:
         node.is_cut_off = true;
         break;
-      case 2:  // the power fails everywhere
+      case 2:  // All nodes lose power.
         std::ranges::for_each(cluster_.nodes, &SimulatedNode::crash);
         std::ranges::for_each(cluster_.nodes, heal);
         break;
@@ -83,7 +86,8 @@ class BlobLife {
         node.disk->inject(static_cast<sim::DiskFault>(rng_.below(4)), rng_.below(10));
     }
   }
-  // Any node may be wiped, as long as only a minority has lost data at one time.
+  // Wipes the node or damages one of its blobs, provided that the nodes which have lost data remain a
+  // minority.
   void lose_data(SimulatedNode& node, const Blob& blob) {
     if (2 * (failed_nodes() + 1) >= std::ssize(cluster_.nodes)) {
       return;
@@ -123,8 +127,8 @@ class BlobLife {
   SimulatedCluster cluster_;
   sim::Rng rng_ = cluster_.rng.fork();
   std::vector<Blob> blobs_;
-  std::set<SimulatedNode*> refilling_;     // wiped, and not yet reporting that they have all blobs again
-  std::set<const SimulatedNode*> rotten_;  // with a damaged blob, which only reading it reveals
+  std::set<SimulatedNode*> refilling_;     // Wiped nodes that have not yet reported having all blobs again.
+  std::set<const SimulatedNode*> rotten_;  // Nodes with a damaged blob, which only a read can detect.
 };
 
 std::uint64_t setting(const char* name, std::uint64_t otherwise) {
@@ -132,7 +136,7 @@ std::uint64_t setting(const char* name, std::uint64_t otherwise) {
   return text != nullptr ? std::stoull(text) : otherwise;
 }
 
-TEST(BlobSimulation, WhatWasStoredStaysOnAMajorityAndComesToAll) {
+TEST(BlobSimulation, StoredBlobsStayOnMajorityAndEventuallyReachAllNodes) {
   const std::uint64_t first = setting("PARLEY_SEED", 1);
   const std::uint64_t lives = setting("PARLEY_LIVES", 150);
   std::uint64_t stored = 0;

@@ -1,5 +1,5 @@
-// How much a build can afford: sanitizers are slow, and look for other mistakes than the checks do.
-// Owned by: nobody. Any thread.
+// Sets how many seeds the simulator tests run. Sanitizer builds run fewer, because they are slow, and because
+// they look for memory errors and races rather than for the bugs that the simulator's checkers find.
 #pragma once
 
 #include <cstdint>
@@ -14,7 +14,7 @@ namespace parley::sim {
 
 #ifdef PARLEY_SIM_SLOW_BUILD
 inline constexpr std::uint64_t kSeeds = 30;
-inline constexpr bool kDemandsEveryFault = false;  // too few seeds for the rare ones
+inline constexpr bool kDemandsEveryFault = false;  // Too few seeds to trigger the rare faults.
 #else
 inline constexpr std::uint64_t kSeeds = 300;
 inline constexpr bool kDemandsEveryFault = true;

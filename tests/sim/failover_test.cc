@@ -1,4 +1,5 @@
-// docs/testing.md, J10, and how long a killed leader is missed.
+// Tests in the simulator when a leader is replaced and how long that takes, after kills, disk stalls and full
+// disks (tests/scenarios.md, F7, J10, J11 and J19). Durations are in virtual microseconds.
 #include "sim/shipped/failover.h"
 
 #include <fmt/format.h>
@@ -15,11 +16,11 @@ namespace parley::sim {
 namespace {
 
 constexpr Duration kCommitDelay{1'000'000};
-constexpr Duration kElectionTimeout{300'000};  // the shortest
+constexpr Duration kElectionTimeout{300'000};  // The lower end of the randomized timeout.
 
 double ms(Duration time) { return static_cast<double>(time.count()) / 1e3; }
 
-// The gaps of so many kills, in order.
+// Kills the leader once in each of `kills` runs. Returns the failover times, sorted in ascending order.
 std::vector<Duration> kill_leaders(std::uint64_t kills, FailoverOptions options) {
   std::vector<Duration> gaps;
   for (options.seed = 1; options.seed <= kills; ++options.seed) {
@@ -41,10 +42,11 @@ TEST(Failover, killed_leader_with_four_followers_no_split_vote) {
   }
 }
 
-// Who knows first has the longest log and is refused by those that still take the leader for alive, who then
-// are refused by it: without another try it is an election timeout until somebody leads. That is left to a
-// few that split their votes.
-TEST(Failover, whoever_campaigned_too_early_comes_again) {
+// The follower that first notices the leader's death may also have the longest log. The other followers
+// reject its campaign, because they still consider the leader alive, and it later rejects theirs. Unless it
+// campaigns again, the cluster has no leader for an election timeout. Only the few runs with a split vote may
+// take that long.
+TEST(Failover, candidate_that_campaigned_too_early_retries_before_election_timeout) {
   for (const std::uint32_t nodes : {3U, 5U}) {
     const auto gaps = kill_leaders(kSeeds / 15, {.nodes = nodes, .news_spread = Duration(30'000)});
     EXPECT_LT(gaps[gaps.size() * 9 / 10], kElectionTimeout);
@@ -52,8 +54,8 @@ TEST(Failover, whoever_campaigned_too_early_comes_again) {
   }
 }
 
-// An election takes two syncs, one after the other, and is seen out: it is not ended by the candidate's next
-// turn.
+// An election needs two syncs, one after the other. On slow disks, the candidate must wait for them, and must
+// not abort the election by starting its next campaign.
 TEST(Failover, an_election_on_slow_disks_is_not_cut_short) {
   for (const std::uint32_t nodes : {3U, 5U}) {
     const auto gaps = kill_leaders(
@@ -63,10 +65,10 @@ TEST(Failover, an_election_on_slow_disks_is_not_cut_short) {
   }
 }
 
-// Half an election timeout passes before a disk is taken to hang, a commit's delay until a full state disk is
-// noticed, and everybody is answered until then. Then a follower is asked to lead: nobody waits for an
-// election timeout, and no vote is split.
-TEST(Failover, a_leader_that_is_ill_hands_over) {
+// A leader detects a stalled disk after half an election timeout. It detects a full state disk at the next
+// SQLite commit, and answers clients until then. It then hands over to a follower, so there is no election
+// timeout and no split vote.
+TEST(Failover, leader_with_stalled_or_full_disk_hands_over) {
   for (const std::uint32_t nodes : {3U, 5U}) {
     for (const auto [trouble, limit] :
          {std::pair(LeaderTrouble::disk_hangs, kElectionTimeout),
@@ -86,7 +88,7 @@ TEST(Failover, a_leader_that_is_ill_hands_over) {
   }
 }
 
-// The nodes notice a stall of their common disk, and its end, at slightly different times.
+// The nodes share a disk, but each stall starts and ends at a slightly different time for each node.
 TEST(Failover, a_leader_stays_while_all_disks_stall_together) {
   for (std::uint64_t seed = 1; seed <= kSeeds / 30; ++seed) {
     Rng rng(seed);
@@ -105,7 +107,7 @@ TEST(Failover, a_leader_stays_while_all_disks_stall_together) {
   }
 }
 
-// The followers have stored more than the leader, but only because the stall reached them a moment later.
+// The followers store the write while the leader cannot, but only because the stall reaches them 20 ms later.
 TEST(Failover, a_leader_stays_when_a_common_stall_hits_its_write_first) {
   const std::vector<DiskStall> stalls = {{.node = 0, .lasts = Duration(1'000'000)},
                                          {.node = 1, .begins = Duration(20'000), .lasts = Duration(950'000)},
@@ -149,15 +151,15 @@ TEST(Failover, a_leader_resigns_when_all_disks_hang_for_long) {
   EXPECT_LT(*resigned, Duration(6'000'000));
 }
 
-TEST(Failover, a_leader_that_is_ill_stays_until_the_last_follower_has_everything) {
+TEST(Failover, leader_with_full_disk_stays_until_last_follower_has_caught_up) {
   for (std::uint64_t seed = 1; seed <= kSeeds / 60 + 1; ++seed) {
     EXPECT_TRUE(last_follower_takes_over(seed)) << "seed " << seed;
   }
 }
 
-// Two rounds of two election timeouts: whoever waits for it is told that there is no leader, and does not
-// wait for ever.
-TEST(Failover, a_leader_that_is_ill_does_not_wait_for_who_makes_no_progress) {
+// No follower can take over. The leader must step down after two rounds of two election timeouts each, so
+// that clients get an error instead of waiting forever.
+TEST(Failover, leader_with_full_disk_steps_down_if_no_follower_makes_progress) {
   for (std::uint64_t seed = 1; seed <= kSeeds / 60 + 1; ++seed) {
     const auto stayed = leader_among_the_ill_stays(seed);
     ASSERT_TRUE(stayed) << "seed " << seed;
@@ -165,7 +167,7 @@ TEST(Failover, a_leader_that_is_ill_does_not_wait_for_who_makes_no_progress) {
   }
 }
 
-TEST(Failover, a_favourite_that_keeps_falling_leads_ever_more_rarely_and_an_operators_choice_stays) {
+TEST(Failover, failing_preferred_leader_backs_off_and_operator_transfer_persists) {
   const auto favourite = favour_the_ill(1, 3);
   ASSERT_TRUE(favourite);
   EXPECT_GT(favourite->waits[1], favourite->waits[0] * 3 / 2);

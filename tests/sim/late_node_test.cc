@@ -1,4 +1,5 @@
-// docs/testing.md, J8: a crash at every step of taking another's state.
+// Crashes a lagging node at each disk operation of receiving and installing a snapshot, and checks that the
+// node catches up afterwards (tests/scenarios.md, J8).
 #include "sim/shipped/late_node.h"
 
 #include <gtest/gtest.h>
@@ -10,7 +11,7 @@ namespace {
 
 constexpr std::uint64_t kMostOperations = 200;
 
-TEST(LateNode, comes_back_from_a_crash_at_every_step_of_taking_a_state) {
+TEST(SnapshotCrash, node_recovers_from_crash_at_every_step_of_snapshot_install) {
   for (const DiskWork work : {DiskWork::takes_snapshot, DiskWork::installs_snapshot}) {
     for (const Death how : {Death::killed, Death::power_failed}) {
       std::uint64_t operation = 0;

@@ -1,3 +1,4 @@
+// Tests the simulator's event scheduler and random number generator, which make its runs repeatable.
 #include "sim/scheduler.h"
 
 #include <gtest/gtest.h>
@@ -7,7 +8,7 @@
 namespace parley::sim {
 namespace {
 
-TEST(Scheduler, runs_in_order_of_time_then_of_scheduling) {
+TEST(Scheduler, runs_events_by_time_then_in_scheduling_order) {
   Scheduler scheduler;
   std::vector<int> ran;
   scheduler.at(Time(20), [&] { ran.push_back(3); });
@@ -23,7 +24,7 @@ TEST(Scheduler, runs_in_order_of_time_then_of_scheduling) {
   EXPECT_EQ(scheduler.events_run(), 4U);
 }
 
-TEST(Rng, draws_the_same_from_the_same_seed) {
+TEST(Rng, same_seed_gives_same_numbers) {
   Rng one(7);
   Rng two(7);
   Rng other(8);

@@ -1,4 +1,6 @@
-// The node that ships, among faults in virtual time: nothing acknowledged is lost, doubled or reordered.
+// Runs the simulator with random faults. No acknowledged write may be lost, duplicated or reordered. Further
+// tests check the simulator itself: runs are repeatable, failures can be minimized, and planted bugs are
+// found.
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 #include <gtest/gtest.h>
@@ -25,14 +27,15 @@ void expect_well(const ShippedTotal& total, const ShippedSeeds& seeds) {
   }
 }
 
-// Without those that fired.
+// Returns those of `kinds` that do not occur in `faults`.
 std::vector<std::string_view> left_of(std::vector<std::string_view> kinds, const Counts& faults) {
   std::erase_if(kinds, [&](std::string_view kind) { return faults.contains(kind); });
   return kinds;
 }
 
-// A kind that never fired was not tested: the rare ones get more seeds.
-TEST(Shipped, KeepsWhatItPromises) {
+// Every kind of fault must occur at least once, or it was not tested. The test runs extra seeds until the
+// rare kinds have occurred.
+TEST(Simulation, KeepsPromisesUnderRandomFaults) {
   for (const std::uint32_t nodes : {3U, 5U}) {
     ShippedSeeds seeds{.options = {.nodes = nodes}, .last = kSeeds / 4};
     const ShippedTotal total = soak_shipped(seeds);
@@ -58,14 +61,14 @@ TEST(Shipped, KeepsWhatItPromises) {
   }
 }
 
-TEST(Shipped, OtherSizesToo) {
+TEST(Simulation, KeepsPromisesWithOtherClusterSizes) {
   for (const std::uint32_t nodes : {1U, 2U, 4U, 7U}) {
     const ShippedSeeds seeds{.options = {.nodes = nodes}, .last = kSeeds / 60 + 1};
     expect_well(soak_shipped(seeds), seeds);
   }
 }
 
-TEST(Shipped, TheSameSeedIsTheSameRun) {
+TEST(Simulation, SameSeedGivesSameRun) {
   std::vector<std::string> lines;
   const auto once = run_shipped({.seed = 7});
   const auto again = run_shipped({.seed = 7}, [&lines](const std::string& line) { lines.push_back(line); });
@@ -75,8 +78,8 @@ TEST(Shipped, TheSameSeedIsTheSameRun) {
   EXPECT_NE(once.hash, run_shipped({.seed = 8}).hash);
 }
 
-// Seeds that once found something, run for ever.
-TEST(Shipped, KeptSeedsStayFound) {
+// Runs the seeds in seeds.txt, each of which once failed, as regression tests.
+TEST(Simulation, RegressionSeedsPass) {
   const char* const source = std::getenv("PARLEY_SOURCE_DIR");
   ASSERT_NE(source, nullptr);
   std::ifstream file(std::string(source) + "/tests/sim/seeds.txt");
@@ -93,7 +96,7 @@ TEST(Shipped, KeptSeedsStayFound) {
   }
 }
 
-TEST(Shipped, AFailureNeedsFewOfItsFaults) {
+TEST(Simulation, MinimizesFailureToFewestFaults) {
   ShippedOptions failing{.seed = 1, .plant = ShippedPlant::lying_disk};
   const auto fails = [&failing] {
     return soak_shipped({.options = failing, .first = failing.seed, .last = failing.seed})

@@ -1,5 +1,5 @@
-// What a simulated disk does to SQLite: a killed process loses nothing that was committed, a power failure no
-// more than what was not checkpointed, and a full disk takes nothing.
+// Tests SQLite on the simulator's disk. Killing the process loses no committed transaction, a power failure
+// loses no checkpointed transaction, and a full disk rejects writes.
 #include "sim/shipped/sqlite_disk.h"
 
 #include <SQLiteCpp/Database.h>
@@ -38,7 +38,7 @@ class SqliteDiskTest : public testing::Test {
   std::unique_ptr<SQLite::Database> db_;
 };
 
-TEST_F(SqliteDiskTest, AKilledProcessLosesWhatItHadNotCommitted) {
+TEST_F(SqliteDiskTest, KillLosesOnlyUncommittedData) {
   say("kept");
   db_->exec("BEGIN");
   say("lost");
@@ -48,7 +48,7 @@ TEST_F(SqliteDiskTest, AKilledProcessLosesWhatItHadNotCommitted) {
   EXPECT_EQ(words(), 1);
 }
 
-TEST_F(SqliteDiskTest, APowerFailureLeavesWhatWasCheckpointed) {
+TEST_F(SqliteDiskTest, PowerFailureKeepsCheckpointedData) {
   say("kept");
   db_->exec("PRAGMA wal_checkpoint(TRUNCATE)");
   for (int i = 0; i < 50; ++i) {
@@ -63,7 +63,7 @@ TEST_F(SqliteDiskTest, APowerFailureLeavesWhatWasCheckpointed) {
   EXPECT_LT(words(), 51);
 }
 
-TEST_F(SqliteDiskTest, AFullDiskTakesNothing) {
+TEST_F(SqliteDiskTest, FullDiskRejectsWrites) {
   disk_.set_full(true);
   EXPECT_THROW(say("much"), SQLite::Exception);
   disk_.set_full(false);
@@ -71,7 +71,7 @@ TEST_F(SqliteDiskTest, AFullDiskTakesNothing) {
   EXPECT_EQ(words(), 1);
 }
 
-TEST_F(SqliteDiskTest, AReaderKeepsItsSnapshotWhileAnotherWrites) {
+TEST_F(SqliteDiskTest, ReaderKeepsItsSnapshotDuringWrites) {
   say("one");
   SQLite::Database reader(kPath, SQLite::OPEN_READONLY, 0, disk_.vfs());
   const auto count = [&reader] { return reader.execAndGet("SELECT count(*) FROM word").getInt(); };
@@ -83,8 +83,9 @@ TEST_F(SqliteDiskTest, AReaderKeepsItsSnapshotWhileAnotherWrites) {
   EXPECT_EQ(count(), 2);
 }
 
-// The kernel takes for written what a failed sync left behind, and the next sync succeeds without it.
-TEST(StateOnSimulatedDisk, WhatAFailedSyncLeftIsWrittenAgain) {
+// After a failed sync, the kernel treats the unwritten pages as clean, and the next sync succeeds without
+// writing them. The state must therefore write those pages again.
+TEST(StateOnSimulatedDisk, DataIsRewrittenAfterFailedSync) {
   for (std::uint64_t seed = 1; seed <= 50; ++seed) {
     FaultyFileSystem files(seed);
     SqliteDisk disk(files);

@@ -1,5 +1,6 @@
-// Crashes at every operation of the disk, failing syncs, full disks: what was acknowledged is there, what was
-// not is there as a whole or not at all, and what a recovery has once told stays.
+// Tests the log with a crash at every disk operation, with failing syncs and with full disks. An acknowledged
+// batch must survive. An unacknowledged batch must survive completely or not at all. Whatever one recovery
+// returns, later recoveries must also return. Prefixes such as E and J2 refer to tests/scenarios.md.
 #include <gmock/gmock.h>
 
 #include <algorithm>
@@ -22,7 +23,7 @@ Options options(std::uint64_t seed) {
   return {.segment_size_bytes = 4096, .seed = seed, .prepares_in_thread = false};
 }
 
-// One step of a workload: what it does to the log, and to the model of it.
+// One step of a workload, as an operation on the log and the same operation on the model.
 struct Step {
   std::function<DiskResult<void>(Log&)> on_log;
   std::function<void(Model&)> on_model;
@@ -45,8 +46,8 @@ Step seal() {
   return {.on_log = [](Log& log) { return log.seal(); }, .on_model = [](Model&) {}};
 }
 
-// Votes, entries of all sizes, an override, a compaction that deletes segments, several changes of segment, a
-// seal, a snapshot install.
+// Returns a workload with votes, entries of many sizes, overwritten entries, several segment changes, a seal,
+// a compaction that deletes segments, and a snapshot install.
 std::vector<Step> workload() {
   std::vector<Step> steps;
   steps.push_back(store({vote(1, 2), batch({configuration_entry(1, 1, 3), entry(2, 1, "two")})}));
@@ -68,11 +69,12 @@ std::vector<Step> workload() {
   return steps;
 }
 
-// What may be found after a crash: what was acknowledged, and that with the step that was under way.
+// The two contents that a log may have after a crash: the acknowledged steps alone, or those together with
+// the step that was in progress.
 struct Allowed {
   Model acknowledged;
   Model under_way;
-  bool finished = false;  // every step was acknowledged
+  bool finished = false;  // True if every step was acknowledged.
 };
 
 Allowed run_workload(FaultyFileSystem& disk, std::uint64_t seed) {
@@ -91,7 +93,8 @@ Allowed run_workload(FaultyFileSystem& disk, std::uint64_t seed) {
   return allowed;
 }
 
-// Opens without faults, sees that it is what is allowed, and that the log goes on from there.
+// Opens the log without faults, and expects one of the allowed contents. Then checks that these contents and
+// a further append survive power failures.
 void expect_recovers(FaultyFileSystem& disk, const Allowed& allowed, std::uint64_t seed,
                      const std::string& where) {
   Model found;
@@ -100,7 +103,7 @@ void expect_recovers(FaultyFileSystem& disk, const Allowed& allowed, std::uint64
     found = content_of(log, recovered);
     EXPECT_THAT(found, testing::AnyOf(allowed.acknowledged, allowed.under_way)) << where;
   }
-  // What it told must stay, even if the power fails right now.
+  // The recovered contents must be durable, even if the power fails immediately.
   disk.crash();
   raft::Index next = found.last().next();
   {
@@ -115,9 +118,9 @@ void expect_recovers(FaultyFileSystem& disk, const Allowed& allowed, std::uint64
   EXPECT_EQ(content_of(opened.log, opened.recovered), found) << where;
 }
 
-// The power fails in the workload's k-th operation, then in the j-th of the recovery, and of the next one,
-// and of a third. For all k and j.
-TEST(LogCrash, E_power_fails_at_every_operation_and_at_every_one_of_recovery) {
+// For all k and j, the power fails at operation k of the workload, and then at operation j of up to three
+// recoveries in a row.
+TEST(LogCrash, E_survives_power_failure_at_every_operation_of_workload_and_recovery) {
   bool finished = false;
   for (std::uint64_t k = 0; !finished; ++k) {
     bool recovered_at_once = false;
@@ -141,8 +144,8 @@ TEST(LogCrash, E_power_fails_at_every_operation_and_at_every_one_of_recovery) {
   }
 }
 
-// Any operation fails, the process ends and starts again: what it then tells, it must keep, although the
-// kernel takes pages for clean that never reached the disk.
+// Operation k fails, and the process restarts. The recovered contents must survive a later power failure,
+// although after a failed sync the kernel treats pages as clean that never reached the disk.
 TEST(LogCrash, J2_any_operation_fails_then_a_restart_then_a_power_failure) {
   for (std::uint64_t variant = 0; variant < 8; ++variant) {
     bool finished = false;
@@ -161,7 +164,8 @@ TEST(LogCrash, J2_any_operation_fails_then_a_restart_then_a_power_failure) {
   }
 }
 
-// The same with one more failure in the recovery itself: the zeros behind a dropped batch, the last batch.
+// Like the previous test, but the failing operation is part of a recovery, such as zeroing a torn tail or
+// rewriting the last batch.
 TEST(LogCrash, J2_any_operation_of_recovery_fails_then_a_restart_then_a_power_failure) {
   for (std::uint64_t k = 0; k < 60; ++k) {
     bool recovered_at_once = false;
@@ -183,10 +187,11 @@ TEST(LogCrash, J2_any_operation_of_recovery_fails_then_a_restart_then_a_power_fa
   }
 }
 
-// A torn tail is zeroed, the sync of the zeros fails, the process starts again: memory shows zeros, the disk
-// still has the torn batch. The log goes on in the next segment, then the power fails: what shows again is no
-// damage.
-TEST(LogCrash, J17_zeros_behind_a_torn_tail_are_on_disk_before_the_log_goes_on) {
+// 1. Recovery zeroes a torn tail, but the sync fails, and the process restarts. The page cache now has zeros,
+//    while the disk still has the torn batch.
+// 2. The log continues in the next segment, and then the power fails.
+// If the torn batch reappeared, it would look like damage. So the second recovery must write the zeros again.
+TEST(LogCrash, J17_zeroed_torn_tail_is_durable_before_next_append) {
   int tails = 0;
   for (std::uint64_t seed = 0; seed < 200; ++seed) {
     FaultyFileSystem disk(seed);
@@ -194,7 +199,7 @@ TEST(LogCrash, J17_zeros_behind_a_torn_tail_are_on_disk_before_the_log_goes_on) 
     {
       auto [log, recovered] = must_open(disk, options(seed));
       ASSERT_TRUE(log.append(batch({entry(1, 1, "one")})));
-      disk.inject(DiskFault::power_fails, 1);  // in the sync
+      disk.inject(DiskFault::power_fails, 1);  // Operation 1 is the sync of the next append.
       ASSERT_FALSE(log.append(batch({entry(2, 1, std::string(2500, 't'))})));
     }
     disk.crash();
@@ -217,7 +222,7 @@ TEST(LogCrash, J17_zeros_behind_a_torn_tail_are_on_disk_before_the_log_goes_on) 
   EXPECT_GT(tails, 100);
 }
 
-// --- Planted bugs: a file system that does for the log what a log with the bug would do. ---
+// --- Planted bugs: a file system wrapper drops the writes or syncs that a buggy log would omit. ---
 
 enum class Bug : std::uint8_t {
   none,
@@ -276,7 +281,8 @@ class BuggyFileSystem : public FileSystem {
   Bug bug_;
 };
 
-// Makes every folder, and can sync none.
+// Pretends to create folders, and fails every folder sync with `error`. It records the last path that it was
+// asked to sync.
 class UnopenedParent final : public BuggyFileSystem {
  public:
   UnopenedParent(FileSystem& files, int error) : BuggyFileSystem(files, Bug::none), error_(error) {}
@@ -292,8 +298,9 @@ class UnopenedParent final : public BuggyFileSystem {
   std::string synced_;
 };
 
-// A sync of the last append fails, the process starts again and tells what it has; then the power fails. How
-// often was something lost that had been told?
+// For each of 50 seeds: the sync of the last append fails, the process restarts and recovers the log, and
+// then the power fails. Returns how often the power failure lost an entry that the recovery had returned, or
+// left a log that cannot be opened.
 int times_told_and_lost(Bug bug) {
   int lost = 0;
   for (std::uint64_t seed = 0; seed < 50; ++seed) {
@@ -354,7 +361,8 @@ TEST(LogCrash, planted_bug_disk_that_lies_about_syncs_is_caught) {
 
 // --- A full disk ---
 
-// As the disk thread does: what found no room is done again, later. Something shorter may come in between.
+// Retries a step that failed for lack of space, as the disk thread does. If `seals_between` is set, a seal is
+// written before each retry, so that a shorter batch comes between the attempts.
 DiskResult<void> do_until_done(Log& log, const Step& step, bool seals_between) {
   DiskResult<void> done = step.on_log(log);
   for (int times = 0; times < 20 && !done && done.error().may_pass(); ++times) {
@@ -366,11 +374,11 @@ DiskResult<void> do_until_done(Log& log, const Step& step, bool seals_between) {
   return done;
 }
 
-// There is no room for one operation, or for several in a row, then there is: the log goes on as if nothing
-// had been, and a power failure soon after it or at the end finds nothing odd. A write may have been done in
-// part, and a sync that failed has lost what it should have stored.
-TEST(LogCrash, F_no_space_at_any_operation_is_waited_for) {
-  constexpr std::uint64_t kOperations = 250;  // more than the workload has
+// One operation, or several in a row, fail for lack of space, and then space is available again. The log must
+// continue normally, and must recover from a power failure shortly afterwards or at the end. A failed write
+// may have been done in part, and a failed sync loses the data that it should have stored.
+TEST(LogCrash, F_no_space_at_any_operation_is_retried) {
+  constexpr std::uint64_t kOperations = 250;  // More than the workload performs.
   for (std::uint64_t variant = 0; variant < 12; ++variant) {
     const std::uint64_t in_a_row = 1 + variant % 3 * 2;
     for (std::uint64_t k = 0; k < kOperations; ++k) {
@@ -419,7 +427,7 @@ TEST(LogCrash, F_no_space_then_a_restart_then_space_again) {
     where_it_ended.insert(model.last().value());
     disk.kill();
     {
-      // Starting needs no space, and what frees space finds room.
+      // Opening the log needs no free space, and the segment has a reserve for a vote and a compaction.
       auto [log, recovered] = must_open(disk, options(2));
       ASSERT_EQ(content_of(log, recovered), model) << capacity;
       ASSERT_TRUE(log.append(vote(1, 3)));
@@ -445,9 +453,9 @@ TEST(LogCrash, F_no_space_then_a_restart_then_space_again) {
 
 // --- Compaction ---
 
-// Segments that hold overridden entries go before those that override them: whatever the power leaves, the
-// overridden ones never come back.
-TEST(LogCrash, J18_an_overridden_suffix_does_not_come_back_when_segments_go) {
+// Compaction deletes the segments with overwritten entries before the segments with their replacements. So no
+// power failure during a compaction can bring back an overwritten entry.
+TEST(LogCrash, J18_overwritten_entries_do_not_reappear_when_segments_are_deleted) {
   bool finished = false;
   for (std::uint64_t k = 0; !finished; ++k) {
     for (std::uint64_t variant = 0; variant < 4; ++variant) {
@@ -475,9 +483,9 @@ TEST(LogCrash, J18_an_overridden_suffix_does_not_come_back_when_segments_go) {
   }
 }
 
-// The disk thread deletes one segment at a time and stores the waiting batches in between. These batches
-// start new segments, override an entry, change the vote and move the compaction point while old segments
-// remain.
+// The disk thread deletes one segment at a time, and stores the waiting batches in between. The batches
+// returned here start new segments, overwrite an entry, change the vote and move the compaction point while
+// obsolete segments still exist.
 std::vector<Step> steps_between_deletions() {
   const auto delete_segment = [](Log& log) -> DiskResult<void> {
     const auto deleted = log.delete_covered();
@@ -504,7 +512,7 @@ std::vector<Step> steps_between_deletions() {
 }
 
 TEST(LogCrash, appends_between_segment_deletions_survive_a_power_failure_at_every_operation) {
-  constexpr std::uint64_t kVariants = 8;  // of what the power failure loses
+  constexpr std::uint64_t kVariants = 8;  // Seeds per operation. Each seed loses different unsynced data.
   bool finished = false;
   for (std::uint64_t run = 0; !finished || run % kVariants != 0; ++run) {
     const std::uint64_t k = run / kVariants;
@@ -534,8 +542,9 @@ TEST(LogCrash, appends_between_segment_deletions_survive_a_power_failure_at_ever
   }
 }
 
-// A log in the making, cut short anywhere: the same incarnation once it was told, and never a damaged log.
-TEST(LogCrash, J1_power_fails_while_a_log_is_made) {
+// The power fails at each operation of the creation of a log. The log must never be left damaged, and once
+// open() has returned an incarnation, that incarnation must not change.
+TEST(LogCrash, J1_survives_power_failure_during_log_creation) {
   for (const bool in_thread : {false, true}) {
     bool finished = false;
     for (std::uint64_t k = 0; !finished; ++k) {
@@ -560,8 +569,9 @@ TEST(LogCrash, J1_power_fails_while_a_log_is_made) {
   }
 }
 
-// The log of a node whose data folder was made a moment ago, by the same start or by one that was killed.
-TEST(LogCrash, a_data_folder_that_was_just_made_outlives_a_power_failure) {
+// The data folder was just created, either by this process or by an earlier one that was killed before it
+// synced the parent folder.
+TEST(LogCrash, newly_created_data_folder_survives_power_failure) {
   for (const bool was_made_before : {false, true}) {
     for (std::uint64_t seed = 0; seed < 20; ++seed) {
       FaultyFileSystem disk(seed);
@@ -584,7 +594,7 @@ TEST(LogCrash, a_data_folder_that_was_just_made_outlives_a_power_failure) {
   }
 }
 
-TEST(LogCrash, planted_bug_data_folder_whose_name_is_not_synced_is_caught) {
+TEST(LogCrash, planted_bug_unsynced_parent_of_data_folder_is_caught) {
   FaultyFileSystem disk(1);
   ASSERT_TRUE(disk.make_folder("data"));
   {
@@ -598,8 +608,9 @@ TEST(LogCrash, planted_bug_data_folder_whose_name_is_not_synced_is_caught) {
   EXPECT_TRUE(recovered.is_new);
 }
 
-// A folder above that is somebody else's keeps no node from starting; anything else does.
-TEST(LogCrash, a_folder_above_that_may_not_be_opened_is_left_alone) {
+// A node must still start if it cannot sync the parent of its data folder because of permissions or the kind
+// of file system. Other errors, such as EIO, are fatal.
+TEST(LogCrash, parent_folder_that_cannot_be_synced_is_tolerated_except_for_real_errors) {
   for (const int error : {EACCES, EROFS, EINVAL, EIO, EMFILE}) {
     FaultyFileSystem disk(1);
     UnopenedParent files(disk, error);
@@ -611,7 +622,7 @@ TEST(LogCrash, a_folder_above_that_may_not_be_opened_is_left_alone) {
   }
 }
 
-TEST(LogCrash, a_folder_without_a_log_gets_a_new_incarnation_whatever_else_is_there) {
+TEST(LogCrash, folder_without_segments_gets_new_incarnation_despite_other_files) {
   FaultyFileSystem disk(1);
   make_data_folder(disk);
   raft::Incarnation first;

@@ -1,4 +1,6 @@
-// Damage, torn tails, lost files, foreign bytes: what recovery makes of a log that is not as it was written.
+// Tests recovery of a log whose files were altered: flipped bits, torn tails, missing files and forged
+// records. Recovery must drop a torn tail and report any other damage. Prefixes such as F and J17 refer to
+// tests/scenarios.md.
 #include <gmock/gmock.h>
 
 #include <functional>
@@ -27,7 +29,7 @@ struct Batch {
   std::uint64_t number = 0;
 };
 
-// Where the batches of an image lie.
+// Returns the location of every batch in `image`, in log order.
 std::vector<Batch> batches_of(const Image& image) {
   std::vector<Batch> batches;
   for (const auto& [path, content] : image) {
@@ -45,7 +47,7 @@ std::vector<Batch> batches_of(const Image& image) {
 
 std::uint64_t salt_of(const std::string& content) { return decode_segment_header(content)->salt; }
 
-// The highest index in each file, or in the ones before it.
+// Returns the highest entry index in each file. A file without entries gets the value of the file before it.
 std::map<std::string, raft::Index> last_index_by_file(const Image& image) {
   std::map<std::string, raft::Index> last;
   for (const Batch& place : batches_of(image)) {
@@ -66,8 +68,9 @@ void flip(std::string& content, std::size_t at) {
   content[at] = static_cast<char>(content[at] ^ (1 << (at % 8)));
 }
 
-// The judgement of J17 for each place: in the last, unsealed batch a torn tail, in the empty space where the
-// next batch will be written nothing is lost, anywhere else damage of this file.
+// Flips a bit in byte `at` of file `path`, and checks the result of recovery (J17). A flip in the last batch
+// is a torn tail, so that batch is dropped. A flip in the unused space after the last batch loses nothing. A
+// flip anywhere else must be reported as damage in that file.
 void expect_right_judgement(const SmallLog& small, const Batch& last_batch, bool last_is_seal,
                             const std::string& path, std::size_t at,
                             const std::map<std::string, raft::Index>& last_indexes) {
@@ -92,12 +95,12 @@ void expect_right_judgement(const SmallLog& small, const Batch& last_batch, bool
   EXPECT_LE(opened.error().damage->offset_bytes, at);
   EXPECT_THAT(opened.error().describe(), testing::HasSubstr("entry"));
   if (at >= kSegmentHeaderBytes && opened.error().damage->near_index) {
-    // The last entry before the damage: it lies in this file or before it.
+    // `near_index` is the last good entry before the damage, so it is in this file or an earlier one.
     EXPECT_LE(*opened.error().damage->near_index, last_indexes.at(path));
   }
 }
 
-TEST(LogDamage, the_small_log_has_everything) {
+TEST(LogDamage, sample_log_has_several_segments_and_is_compacted) {
   const SmallLog small = make_small_log();
   const std::vector<Batch> batches = batches_of(small.image);
   EXPECT_GE(small.image.size(), 4);
@@ -109,7 +112,7 @@ TEST(LogDamage, the_small_log_has_everything) {
   EXPECT_EQ(content_of(opened->log, opened->recovered), small.history.back());
 }
 
-TEST(LogDamage, J17_flipped_bit_anywhere) {
+TEST(LogDamage, J17_detects_flipped_bit_anywhere) {
   const SmallLog small = make_small_log();
   const Batch last_batch = batches_of(small.image).back();
   const auto last_indexes = last_index_by_file(small.image);
@@ -121,8 +124,8 @@ TEST(LogDamage, J17_flipped_bit_anywhere) {
   }
 }
 
-// A sealed batch is never dropped.
-TEST(LogDamage, J17_flipped_bit_anywhere_in_a_sealed_log) {
+// The seal is now the last batch, so no batch with entries can be dropped as a torn tail.
+TEST(LogDamage, J17_detects_flipped_bit_anywhere_in_a_sealed_log) {
   SmallLog small = make_small_log();
   {
     sim::FaultyFileSystem disk(3);
@@ -158,8 +161,9 @@ TEST(LogDamage, F_file_truncated_at_every_length_or_grown_is_damage) {
   }
 }
 
-// Whatever files go: the log is whole, or damaged, or not there at all.
-TEST(LogDamage, J17_lost_segments_are_found) {
+// Deletes every non-empty subset of the segments. Recovery must report damage, unless all segments are gone.
+// In that case it creates a new log.
+TEST(LogDamage, J17_detects_lost_segments) {
   const SmallLog small = make_small_log();
   std::vector<std::string> paths;
   for (const auto& [path, content] : small.image) {
@@ -184,7 +188,7 @@ TEST(LogDamage, J17_lost_segments_are_found) {
   }
 }
 
-TEST(LogDamage, files_that_are_exchanged_or_foreign_are_damage) {
+TEST(LogDamage, swapped_or_foreign_segments_are_damage) {
   const SmallLog small = make_small_log();
   const std::string first = small.image.begin()->first;
   const std::string second = std::next(small.image.begin())->first;
@@ -216,7 +220,7 @@ TEST(LogDamage, F_file_of_a_newer_version_is_refused_and_left_alone) {
   header.version = kFormatVersion + 1;
   image[last].replace(0, kSegmentHeaderBytes, encode(header));
   image[kFolder + "/00000000000000000099.tmp"] = "left over";
-  flip(image.begin()->second, 200);  // damage elsewhere is not judged
+  flip(image.begin()->second, 200);  // The newer version must be reported instead of this damage.
   sim::FaultyFileSystem disk(3);
   const auto opened = open_image(disk, image);
   ASSERT_FALSE(opened);
@@ -227,7 +231,7 @@ TEST(LogDamage, F_file_of_a_newer_version_is_refused_and_left_alone) {
   EXPECT_EQ(image_of(disk), image);
 }
 
-TEST(LogDamage, damage_leaves_the_files_as_they_are) {
+TEST(LogDamage, recovery_does_not_modify_a_damaged_log) {
   Image image = make_small_log().image;
   image[kFolder + "/00000000000000000099.tmp"] = "left over";
   flip(image.begin()->second, 200);
@@ -236,9 +240,10 @@ TEST(LogDamage, damage_leaves_the_files_as_they_are) {
   EXPECT_EQ(image_of(disk), image);
 }
 
-// A torn batch whose later records are intact, then a new batch of the same length over its start, torn the
-// other way round. Even if the zeros between the two never reached the disk.
-TEST(LogDamage, J17_nothing_of_a_torn_batch_comes_back) {
+// A first crash loses the start of a batch, but leaves its later records intact. A second crash keeps only
+// the start of a new batch of the same length, at the same offset. The two parts must not combine into a
+// valid batch, even if the zeros that the first recovery wrote never reached the disk.
+TEST(LogDamage, J17_parts_of_two_torn_batches_never_form_a_valid_batch) {
   const SmallLog small = make_small_log();
   const auto three = [](char letter) {
     return batch({entry(25, 2, std::string(200, letter)), entry(26, 2, std::string(200, letter)),
@@ -256,7 +261,7 @@ TEST(LogDamage, J17_nothing_of_a_torn_batch_comes_back) {
   ASSERT_EQ(place.number, batches_of(new_batch).back().number);
   const std::uint64_t first_record = kRecordHeaderBytes + 16 + 200;
   for (std::uint64_t cut = 8; place.begin + cut < place.end; cut += 8) {
-    // What the first crash left: the old batch without its first record.
+    // After the first crash, the disk has the old batch without its first record.
     Image torn = old_batch;
     torn[place.path].replace(place.begin, first_record, first_record, '\0');
     {
@@ -267,7 +272,8 @@ TEST(LogDamage, J17_nothing_of_a_torn_batch_comes_back) {
       ASSERT_EQ(content_of(opened->log, opened->recovered), small.history.back());
       EXPECT_TRUE(is_all_zero(disk.content(place.path).substr(place.begin)));
     }
-    // What the second crash left: the start of the new batch, then the old one's bytes.
+    // After the second crash, the disk has the start of the new batch, followed by zeros or the rest of the
+    // old batch.
     for (const bool zeros_were_lost : {true, false}) {
       Image mixed = zeros_were_lost ? torn : small.image;
       mixed[place.path].replace(place.begin, cut, new_batch.at(place.path), place.begin, cut);
@@ -279,9 +285,10 @@ TEST(LogDamage, J17_nothing_of_a_torn_batch_comes_back) {
   }
 }
 
-// Records within a message: copies of real ones, and ones made for the very place where they lie. Only who
-// knows the segment's salt could make one that passes.
-TEST(LogDamage, J17_a_body_that_looks_like_a_record_is_none) {
+// An entry's data contains a copy of real records, and a record forged for the exact offset at which it will
+// be stored. Recovery must not take these for records. As a control, the test also forges a record with the
+// segment's real salt, which recovery must notice.
+TEST(LogDamage, J17_entry_data_that_looks_like_a_record_is_ignored) {
   const SmallLog small = make_small_log();
   const Batch last = batches_of(small.image).back();
   const std::uint64_t salt = salt_of(small.image.at(last.path));
@@ -299,7 +306,7 @@ TEST(LogDamage, J17_a_body_that_looks_like_a_record_is_none) {
       image = image_of(disk);
     }
     ASSERT_EQ(batches_of(image).back().begin, last.end);
-    flip(image[last.path], last.end + 3);  // the record that holds the body is torn
+    flip(image[last.path], last.end + 3);  // Tears the record that contains the forged data.
     sim::FaultyFileSystem other(3);
     const auto opened = open_image(other, image);
     if (knows_salt) {
@@ -311,7 +318,7 @@ TEST(LogDamage, J17_a_body_that_looks_like_a_record_is_none) {
   }
 }
 
-// Replaces the segment start of `path` by one with another content, checksums right.
+// Applies `change` to the segment-start record of `path`, and recomputes the checksums.
 void change_segment_start(Image& image, const std::string& path,
                           const std::function<void(SegmentStart&)>& change) {
   std::string& content = image[path];
@@ -333,8 +340,8 @@ void change_segment_start(Image& image, const std::string& path,
   content.replace(kSegmentHeaderBytes, bytes.size(), bytes);
 }
 
-// A segment is checked against what the ones before it add up to.
-TEST(LogDamage, a_segment_start_that_contradicts_is_damage) {
+// Recovery checks each segment-start record against the result of replaying the earlier segments.
+TEST(LogDamage, segment_start_that_contradicts_earlier_segments_is_damage) {
   const SmallLog small = make_small_log();
   const std::string second = std::next(small.image.begin())->first;
   const std::function<void(SegmentStart&)> changes[] = {
@@ -353,7 +360,7 @@ TEST(LogDamage, a_segment_start_that_contradicts_is_damage) {
                 testing::HasSubstr("does not begin where the one before it ended"));
     EXPECT_EQ(opened.error().damage->file, second);
   }
-  // Segment 1 begins with nothing.
+  // Segment 1 has no earlier segments, so its start record must describe an empty log.
   sim::FaultyFileSystem disk(3);
   make_data_folder(disk);
   {
@@ -366,8 +373,8 @@ TEST(LogDamage, a_segment_start_that_contradicts_is_damage) {
   EXPECT_FALSE(open_image(other, image));
 }
 
-// Every batch of the image again, one of them changed, all checksums right: as if a program with a bug, or
-// somebody with intent, had written it.
+// Returns a copy of `image` in which one random record is altered and the checksums of its batch are
+// recomputed. This imitates a buggy writer or deliberate tampering.
 Image rebuild_with_changed_record(const Image& image, std::mt19937_64& random) {
   Image rebuilt = image;
   const std::vector<Batch> batches = batches_of(image);
@@ -405,7 +412,7 @@ Image rebuild_with_changed_record(const Image& image, std::mt19937_64& random) {
   return rebuilt;
 }
 
-TEST(LogDamage, foreign_records_with_right_checksums_are_judged_or_usable) {
+TEST(LogDamage, altered_record_with_valid_checksums_is_damage_or_recovers_consistently) {
   const SmallLog small = make_small_log();
   std::mt19937_64 random(20261120);
   int usable = 0;
@@ -430,8 +437,8 @@ TEST(LogDamage, foreign_records_with_right_checksums_are_judged_or_usable) {
   EXPECT_LT(usable, 3950);
 }
 
-// Sectors exchanged, repeated, zeroed, filled with noise: never content that the log did not have at some
-// time.
+// Zeroes, copies, swaps or randomizes a block of 512 or 8 bytes. Recovery must either report damage, or
+// return contents that the log really had at some time.
 TEST(LogDamage, mangled_files_never_give_wrong_content) {
   const SmallLog small = make_small_log();
   std::mt19937_64 random(4711);

@@ -1,4 +1,5 @@
-// The real disk: what is written with its sync lies where it should, whatever the sizes.
+// Tests File::write_synced() on the real file system. Writes of any size and alignment must end up at the
+// right offset.
 #include "wal/file_system.h"
 
 #include <gtest/gtest.h>
@@ -35,7 +36,7 @@ std::string random_text(std::mt19937_64& random, std::size_t size_bytes) {
   return text;
 }
 
-TEST_F(OneFile, SyncedWritesContinueEachOther) {
+TEST_F(OneFile, ConsecutiveSyncedWritesOfAnySizeAreStoredCorrectly) {
   constexpr std::size_t kSizeBytes = std::size_t{8} << 20U;
   const auto file = make_file(kSizeBytes);
   std::mt19937_64 random(4711);
@@ -45,7 +46,7 @@ TEST_F(OneFile, SyncedWritesContinueEachOther) {
     const std::string text = random_text(random, 1 + random() % most);
     ASSERT_TRUE(file->write_synced(expected.size(), text));
     expected += text;
-    if (random() % 8 == 0) {  // as somebody who reads old entries, or writes without a sync
+    if (random() % 8 == 0) {  // Occasionally mix in a read and an unsynced write.
       ASSERT_EQ(file->read_at(expected.size() - text.size(), text.size()).value(), text);
       const std::string more = random_text(random, 100);
       ASSERT_TRUE(file->write_at(expected.size(), more));
@@ -58,7 +59,7 @@ TEST_F(OneFile, SyncedWritesContinueEachOther) {
   EXPECT_TRUE(files_->open(folder_ + "/file").value()->read_at(0, kSizeBytes).value() == expected);
 }
 
-TEST_F(OneFile, ARepeatedWriteTakesThePlaceOfTheFirst) {
+TEST_F(OneFile, RepeatedSyncedWriteOverwritesFirst) {
   const auto file = make_file(64 * 1024);
   ASSERT_TRUE(file->write_synced(0, "begin"));
   ASSERT_TRUE(file->write_synced(5, std::string(9000, 'x')));

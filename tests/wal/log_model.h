@@ -1,4 +1,5 @@
-// What a log must hold, kept in the simplest way: the tests compare with it.
+// A simple in-memory model of a log's contents, with which the tests compare the real log. This file also has
+// helpers that copy a simulated disk, and that build a small sample log.
 #pragma once
 
 #include <gtest/gtest.h>
@@ -16,7 +17,7 @@ namespace parley::wal {
 struct Model {
   raft::HardState hard_state;
   raft::CompactionPoint compaction;
-  std::vector<raft::Entry> entries;  // after the compaction point
+  std::vector<raft::Entry> entries;  // The entries after the compaction point.
 
   bool operator==(const Model&) const = default;
 
@@ -49,7 +50,8 @@ inline std::ostream& operator<<(std::ostream& out, const Model& model) {
   return out;
 }
 
-// What an opened log holds. Checks besides that all it says of itself is one story.
+// Reads the contents of an opened log into a Model. Also checks that the recovered last index, newest
+// entries, terms and configurations agree with the entries that were read.
 inline Model content_of(const Log& log, const Recovered& recovered) {
   Model model{.hard_state = recovered.log.hard_state,
               .compaction = recovered.log.compaction,
@@ -75,7 +77,7 @@ inline Model content_of(const Log& log, const Recovered& recovered) {
   return model;
 }
 
-// The files of a disk, to begin again from.
+// A copy of all files on a simulated disk, as a map from path to contents.
 using Image = std::map<std::string, std::string>;
 
 inline Image image_of(const sim::FaultyFileSystem& disk) {
@@ -89,11 +91,11 @@ inline void put_image(sim::FaultyFileSystem& disk, const Image& image) {
   for (const auto& [path, content] : image) disk.set_content(path, content);
 }
 
-// A log of a few small segments with everything in it: votes, overrides, configurations, compactions that
-// deleted segments, larger and smaller batches. The last batch is not a seal.
+// A sample log of a few small segments. It has votes, overwritten entries, configurations, batches of
+// different sizes, and a compaction that deleted segments. It does not end with a seal.
 struct SmallLog {
   Image image;
-  std::vector<Model> history;  // after each batch, oldest first
+  std::vector<Model> history;  // The expected contents after each batch, oldest first.
 };
 
 inline SmallLog make_small_log() {

@@ -1,4 +1,5 @@
-// The log when nothing goes wrong, on the real file system and on the one in memory.
+// Tests the normal operation of the write-ahead log, and its handling of temporary shortages, on the real
+// file system and on a simulated one. Crashes and damage are covered by crash_test.cc and damage_test.cc.
 #include "wal/log.h"
 
 #include <fcntl.h>
@@ -39,7 +40,7 @@ class LogOnDisk : public testing::Test {
   const std::unique_ptr<FileSystem> files_ = make_posix_file_system();
 };
 
-TEST_F(LogOnDisk, brings_back_what_was_stored) {
+TEST_F(LogOnDisk, recovers_everything_that_was_stored) {
   raft::Incarnation incarnation;
   std::vector<raft::Entry> stored;
   {
@@ -56,7 +57,7 @@ TEST_F(LogOnDisk, brings_back_what_was_stored) {
         ASSERT_TRUE(log.append(batch({first, stored.end()})));
       }
     }
-    EXPECT_EQ(log.sync_count(), 1 + 1 + 20);  // the first batch, the vote, the entries
+    EXPECT_EQ(log.sync_count(), 1 + 1 + 20);  // The initial batch, the vote, and 20 batches of entries.
   }
   auto [log, recovered] = open();
   EXPECT_FALSE(recovered.is_new);
@@ -72,9 +73,9 @@ TEST_F(LogOnDisk, brings_back_what_was_stored) {
   EXPECT_EQ(*whole, stored);
 }
 
-// As a server's locks are seen from the second machine that has the folder mounted: the folder's own lock is
-// free there, that of the file is held.
-TEST_F(LogOnDisk, is_not_open_on_two_machines) {
+// Imitates a folder on a network file system that another machine is using. On this machine, the flock() on
+// the folder is then free, but the fcntl() lock on the file "lock" is held.
+TEST_F(LogOnDisk, cannot_be_opened_while_another_machine_holds_the_lock) {
   static_cast<void>(open());
   const int file = ::open((folder() + "/lock").c_str(), O_RDWR | O_CLOEXEC);
   ASSERT_GE(file, 0);
@@ -88,7 +89,7 @@ TEST_F(LogOnDisk, is_not_open_on_two_machines) {
   static_cast<void>(open());
 }
 
-TEST_F(LogOnDisk, is_unreadable_for_other_users_and_open_once) {
+TEST_F(LogOnDisk, is_private_to_its_owner_and_cannot_be_opened_twice) {
   ::umask(0);
   const auto opened = open();
   struct ::stat about{};
@@ -104,7 +105,7 @@ TEST_F(LogOnDisk, is_unreadable_for_other_users_and_open_once) {
   EXPECT_EQ(second.error().disk->errno_value, EWOULDBLOCK);
 }
 
-TEST_F(LogOnDisk, a_batch_larger_than_a_segment_is_one_batch) {
+TEST_F(LogOnDisk, stores_batch_larger_than_a_segment) {
   const std::string large(700'000, 'L');
   {
     auto [log, recovered] = open();
@@ -119,7 +120,7 @@ TEST_F(LogOnDisk, a_batch_larger_than_a_segment_is_one_batch) {
   EXPECT_EQ(entries[4].data.view(), "c");
 }
 
-TEST_F(LogOnDisk, recovery_hands_back_no_more_than_its_budget) {
+TEST_F(LogOnDisk, recovery_limits_the_entries_that_it_returns_in_memory) {
   {
     auto [log, recovered] = open();
     for (std::uint64_t index = 1; index <= 100; ++index) {
@@ -134,8 +135,9 @@ TEST_F(LogOnDisk, recovery_hands_back_no_more_than_its_budget) {
   EXPECT_EQ(read_all(log, recovered.log).size(), 100);
 }
 
-// Entries that are read while others are appended, overridden and compacted: always a piece of one log.
-TEST_F(LogOnDisk, reads_beside_the_disk_thread) {
+// One thread reads while another appends, overwrites and compacts. Each read must return consecutive entries
+// from a single version of the log.
+TEST_F(LogOnDisk, reads_are_consistent_during_concurrent_writes) {
   auto [log, recovered] = open({.segment_size_bytes = 16 * 1024, .seed = 9});
   std::atomic<bool> stops = false;
   std::atomic<std::uint64_t> newest = 0;
@@ -156,7 +158,8 @@ TEST_F(LogOnDisk, reads_beside_the_disk_thread) {
   });
   std::uint64_t term = 1;
   std::uint64_t last = 0;
-  // It ends well after a compaction: else 20 entries back there would be nothing left for a late reader.
+  // The last round must come well after the last compaction. Otherwise the entry 20 before the end would be
+  // compacted, and a reader that starts late would never complete its 10 reads.
   for (int round = 0; round < 620; ++round) {
     if (round % 7 == 6) {
       ++term;
@@ -177,7 +180,7 @@ TEST_F(LogOnDisk, reads_beside_the_disk_thread) {
   EXPECT_GE(reads, 10);
 }
 
-TEST(Log, one_sync_for_many_batches_and_none_for_nothing) {
+TEST(Log, syncs_once_per_append_and_never_for_an_empty_one) {
   sim::FaultyFileSystem disk(1);
   make_data_folder(disk);
   auto [log, recovered] = must_open(disk);
@@ -199,11 +202,12 @@ TEST(Log, one_sync_for_many_batches_and_none_for_nothing) {
   EXPECT_EQ(disk.sync_count() - disk_before, 7);
 }
 
-// Making a segment ahead finds no space; by the time it is needed there is some.
-TEST(Log, F_no_space_for_a_segment_ahead_is_tried_again) {
+// Preallocating the next segment fails for lack of space. Space is available again by the time that the
+// segment is needed.
+TEST(Log, F_no_space_for_preallocated_segment_is_retried) {
   sim::FaultyFileSystem disk(1);
   make_data_folder(disk);
-  disk.set_capacity_bytes(2ULL * 4096);  // the first two segments
+  disk.set_capacity_bytes(2ULL * 4096);  // Enough for the first two segments.
   auto [log, recovered] =
       must_open(disk, {.segment_size_bytes = 4096, .seed = 1, .prepares_in_thread = true});
   const auto deadline = std::chrono::steady_clock::now() + std::chrono::minutes(1);
@@ -215,12 +219,13 @@ TEST(Log, F_no_space_for_a_segment_ahead_is_tried_again) {
   }
 }
 
-// A process that has no file descriptor left, now and then.
+// A file system wrapper that fails selected operations with EMFILE, as if the process had run out of file
+// descriptors.
 class FewDescriptors final : public FileSystem {
  public:
-  // The first `creates` find one, the next does not, later ones do.
+  // The first `creates` calls of create() succeed, the next one fails, and all later ones succeed.
   FewDescriptors(FileSystem& files, int creates) : files_(files), creates_left_(creates) {}
-  // Folders cannot be opened until told otherwise.
+  // While `is_exhausted` is true, every sync of a folder fails.
   void use_up(bool used_up) { used_up_ = used_up; }
   [[nodiscard]] int times_none() const { return times_none_; }
 
@@ -256,11 +261,12 @@ class FewDescriptors final : public FileSystem {
   std::atomic<int> times_none_ = 0;
 };
 
-// Making a segment ahead finds no file descriptor; by the time it is needed there is one.
-TEST(Log, F_no_descriptor_for_a_segment_ahead_is_tried_again) {
+// Preallocating the next segment fails for lack of a file descriptor. A descriptor is available again by the
+// time that the segment is needed.
+TEST(Log, F_no_descriptor_for_preallocated_segment_is_retried) {
   sim::FaultyFileSystem disk(1);
   make_data_folder(disk);
-  FewDescriptors files(disk, 2);  // the first two segments
+  FewDescriptors files(disk, 2);  // Only the first two segments are created without a failure.
   auto [log, recovered] =
       must_open(files, {.segment_size_bytes = 4096, .seed = 1, .prepares_in_thread = true});
   for (std::uint64_t index = 1; index <= 50; ++index) {
@@ -269,8 +275,9 @@ TEST(Log, F_no_descriptor_for_a_segment_ahead_is_tried_again) {
   EXPECT_EQ(files.times_none(), 1);
 }
 
-// The name of a deleted segment cannot be synced: a later compaction does that, and goes on.
-TEST(Log, F_no_descriptor_for_a_compaction_is_tried_again) {
+// Syncing the folder fails after a segment was deleted. A later compaction must repeat that sync before it
+// deletes more segments.
+TEST(Log, F_no_descriptor_for_folder_sync_after_compaction_is_retried) {
   sim::FaultyFileSystem disk(1);
   make_data_folder(disk);
   FewDescriptors files(disk, INT_MAX);
@@ -296,7 +303,7 @@ TEST(Log, F_no_descriptor_for_a_compaction_is_tried_again) {
   EXPECT_EQ(recovered.log.last, raft::Index(40));
 }
 
-TEST(Log, overridden_entries_are_gone) {
+TEST(Log, overwritten_entries_are_gone) {
   sim::FaultyFileSystem disk(1);
   make_data_folder(disk);
   const std::vector<raft::Entry> expected = {entry(1, 1, "1"), entry(2, 1, "2"), entry(3, 2, "new 3"),
@@ -316,7 +323,7 @@ TEST(Log, overridden_entries_are_gone) {
   EXPECT_EQ(*log.read(raft::Index(1), SIZE_MAX), expected);
 }
 
-TEST(Log, J18_what_must_survive_outlives_the_segments_that_held_it) {
+TEST(Log, J18_metadata_survives_deletion_of_its_segments) {
   sim::FaultyFileSystem disk(1);
   make_data_folder(disk);
   const std::vector<PeerStored> peers = {
@@ -350,8 +357,9 @@ TEST(Log, J18_what_must_survive_outlives_the_segments_that_held_it) {
                   raft::ConfigurationAt{.index = raft::Index(41), .configuration = configuration(5)}));
 }
 
-// Of format 1 until it is compacted: so long an older program opens it.
-TEST(Log, a_segment_has_the_oldest_format_that_says_it_all) {
+// Segments have format version 1 until the first compaction, so that an older release can open the log until
+// then.
+TEST(Log, segments_use_format_1_until_first_compaction) {
   sim::FaultyFileSystem disk(1);
   make_data_folder(disk);
   const auto versions = [&disk] {
@@ -378,8 +386,9 @@ TEST(Log, a_segment_has_the_oldest_format_that_says_it_all) {
   EXPECT_THAT(versions(), testing::ElementsAre(2));
 }
 
-// A snapshot was installed: a suffix that conflicts with it goes, one that continues it stays.
-TEST(Log, an_installed_snapshot_drops_what_does_not_continue_it) {
+// When a snapshot is installed, the entries after it are kept only if the log has the snapshot's last entry
+// with the same term.
+TEST(Log, installed_snapshot_drops_conflicting_entries) {
   for (const std::uint64_t term_of_point : {1U, 2U}) {
     sim::FaultyFileSystem disk(1);
     make_data_folder(disk);

@@ -1,4 +1,5 @@
-// What the tests of the log share: short ways to make entries and batches, and to read a log whole.
+// Helpers shared by the tests of the write-ahead log. They build entries and batches, and open, compact and
+// read a log.
 #pragma once
 
 #include <gtest/gtest.h>
@@ -57,7 +58,7 @@ inline raft::CompactionPoint point(std::uint64_t index, std::uint64_t term, std:
           .state_file = std::move(state_file)};
 }
 
-// With all the segments that it frees.
+// Compacts the log up to `at`, and deletes all segments that this makes obsolete.
 inline DiskResult<void> compact(Log& log, const raft::CompactionPoint& at) {
   if (auto recorded = log.compact(at); !recorded) return recorded;
   while (true) {
@@ -73,7 +74,7 @@ inline Options small_options(std::uint64_t seed = 1) {
 
 inline const std::string kFolder = "data/log";
 
-// A folder that is durable, as the node's data folder is.
+// Creates the folder "data" and syncs its parent, as a node does for its data folder.
 inline void make_data_folder(FileSystem& files) {
   ASSERT_TRUE(files.make_folder("data"));
   ASSERT_TRUE(files.sync_folder("."));
@@ -88,7 +89,7 @@ inline Log::Opened must_open(FileSystem& files, const Options& options = small_o
   return std::move(*opened);
 }
 
-// Every entry after the compaction point, read in small pieces.
+// Returns all entries after the compaction point. It reads them with many small reads.
 inline std::vector<raft::Entry> read_all(const Log& log, const raft::RecoveredLog& recovered) {
   std::vector<raft::Entry> all;
   for (raft::Index next = recovered.compaction.index.next(); next <= recovered.last;) {

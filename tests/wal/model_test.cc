@@ -1,5 +1,6 @@
-// Random lives of a log, seeded: appends, overrides, compactions, snapshots, seals, failing operations, full
-// disks, restarts and power failures, each compared with a simple model.
+// Runs seeded random sequences of operations on a log: appends, overwrites, compactions, snapshot installs
+// and seals, mixed with disk errors, full disks, restarts and power failures. After each recovery, the log is
+// compared with a simple model.
 #include <gmock/gmock.h>
 
 #include <cstdlib>
@@ -13,6 +14,7 @@ namespace {
 using sim::DiskFault;
 using sim::FaultyFileSystem;
 
+// One random sequence of operations and faults on one log.
 class Life {
  public:
   explicit Life(std::uint64_t seed) : random_(seed), disk_(seed + 1) { make_data_folder(disk_); }
@@ -50,7 +52,7 @@ class Life {
     }
     disk_.clear_faults();
     opened_.emplace(std::move(*opened));
-    if (disk_.has_injected()) {  // the power is off
+    if (disk_.has_injected()) {  // The fault may have been a power failure.
       die();
       return;
     }
@@ -101,7 +103,7 @@ class Life {
     if (!done) {
       ASSERT_TRUE(injects && disk_.has_injected()) << done.error().describe();
       ++faults_;
-      // A process that ends; with or without its machine.
+      // The process exits after the error, and the machine may also lose power.
       die();
       return;
     }
@@ -160,8 +162,8 @@ class Life {
   int faults_ = 0;
 };
 
-// PARLEY_WAL_LIVES makes it longer (soak); PARLEY_WAL_SEED begins elsewhere.
-TEST(LogModel, random_lives) {
+// PARLEY_WAL_LIVES sets the number of runs, which the soak test raises. PARLEY_WAL_SEED sets the first seed.
+TEST(LogModel, random_operations_and_faults_match_model) {
   const char* const lives_wanted = std::getenv("PARLEY_WAL_LIVES");
   const char* const first_seed = std::getenv("PARLEY_WAL_SEED");
   const std::uint64_t lives = lives_wanted != nullptr ? std::strtoull(lives_wanted, nullptr, 10) : 200;
