@@ -1,17 +1,18 @@
-# Suites against real processes. Each is a program of its own, so that ctest shows and limits each by itself.
+# Test suites that start real parleyd processes. Each suite is a separate program, so that ctest reports it separately and
+# gives it its own timeout.
 add_library(parley_process_fixture STATIC
   account_cases.cc api_under_test.cc cluster.cc connect_api.cc doc_session.cc faulty_proxy.cc members.cc message_cases.cc team_case.cc network.cc node_faults.cc person.cc process.cc raw_api.cc small_disk.cc talk.cc)
 target_include_directories(parley_process_fixture PUBLIC ${PROJECT_SOURCE_DIR})
 target_link_libraries(parley_process_fixture PUBLIC
   parley_options parley_client parley_cli_runner parley_http_connection PkgConfig::sodium fmt::fmt GTest::gmock GTest::gtest)
 
-# Loaded in front of a node's C library: wrong clocks, syncs that fail, power failures.
+# An LD_PRELOAD library that injects wrong clocks, failing syncs and power failures into a node.
 parley_preload(fault_preload DEPENDS ${CMAKE_DL_LIBS})
 add_dependencies(parley_process_fixture parley_fault_preload)
 
-#
-# A suite marked LONG has cases whose names begin with "Long": what repeats others, such as the rest of a product.
-# `./dev test` leaves them out, `./dev test --all` runs them.
+# Defines the suite NAME from NAME.cc. LONG marks a suite that has tests whose names begin with "Long". These mostly repeat
+# other tests, for example with the remaining parameter combinations. `./dev test` skips them, and `./dev test --all` runs
+# them.
 function(parley_suite name timeout_s)
   set(labels process)
   if(LONG IN_LIST ARGN)
@@ -44,12 +45,12 @@ parley_suite(start_up_suite 200)
 parley_suite(log_sink_suite 300)
 parley_suite(disk_fault_suite 300)
 target_link_libraries(disk_fault_suite PRIVATE SQLiteCpp)
-# `./dev run` builds and runs the release build: in another one it would take its time for that.
+# `./dev run` builds and runs the release build. From any other build, this suite would first have to wait for that build.
 if(PROJECT_BINARY_DIR STREQUAL "${PROJECT_SOURCE_DIR}/build/release")
   parley_suite(dev_run_suite 300)
 endif()
 parley_suite(demo_suite 600)
-# What it counts, a sanitizer does otherwise.
+# Sanitizers change the allocations and system calls that this suite counts.
 if(PARLEY_SANITIZER STREQUAL "")
   parley_preload(count_preload DEPENDS ${CMAKE_DL_LIBS})
   parley_suite(cost_suite 200)
@@ -57,10 +58,11 @@ if(PARLEY_SANITIZER STREQUAL "")
 endif()
 target_link_libraries(safety_suite PRIVATE SQLiteCpp)
 
-# What the suites check with, against servers that have a bug.
+# Tests the suites' own checks against fake servers with planted bugs.
 parley_test(planted_bugs_test SOURCES planted_bugs_test.cc DEPENDS parley_process_fixture parley_scripted_server)
 
-# Both take the usual ports where they are free, and the one kills and starts nodes on them: not at the same time.
+# These suites must not run at the same time. Both use the default ports if those are free, and one suite could take the
+# port of a node that the other has killed and is about to restart.
 if(TEST dev_run_suite)
   set_tests_properties(dev_run_suite demo_suite PROPERTIES RESOURCE_LOCK usual_ports)
 endif()

@@ -1,4 +1,4 @@
-// Cases about accounts and sessions.
+// The API test cases for accounts and sessions.
 #include <algorithm>
 #include <cctype>
 #include <memory>
@@ -168,7 +168,7 @@ Case list_accounts(const World& world, const std::string& prefix) {
         }}}};
 }
 
-// J21 (docs/testing.md) is the last step but one.
+// The second-to-last step is scenario J21 of tests/scenarios.md.
 Case delete_account(const World& world, const std::string& prefix) {
   auto two = std::make_shared<Two>(world, prefix, "gone");
   auto again = std::make_shared<Person>(world, two->bob.name());

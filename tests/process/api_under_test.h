@@ -1,5 +1,5 @@
-// ApiUnderTest: one way to call Parley's API at chosen nodes. The cases know no other, so that gRPC and
-// whatever else carries the same messages run the same cases. Owned by: a test. One thread.
+// ApiUnderTest calls Parley's API at chosen nodes and hides the protocol. The test cases use only this
+// interface, so the same cases run over gRPC and over Connect. Not thread-safe.
 #pragma once
 
 #include <google/protobuf/message.h>
@@ -17,13 +17,14 @@ namespace parley::testing {
 class ApiUnderTest {
  public:
   virtual ~ApiUnderTest() = default;
-  // `method`: "SendMessage". Tries again, as a client of Parley does, until it is answered: for a minute.
+  // Calls `method`, such as "SendMessage". Like a real client, retries for up to a minute until a node
+  // responds.
   [[nodiscard]] virtual base::Result<void> call(const std::string& method, const std::string& token,
                                                 const google::protobuf::Message& request,
                                                 google::protobuf::Message& response) = 0;
 };
 
-// Calls that go to these nodes and no others.
+// Creates an ApiUnderTest that calls only `nodes`, or all nodes if the list is empty.
 using ApiFactory =
     std::function<std::unique_ptr<ApiUnderTest>(const Cluster&, const std::vector<int>& nodes)>;
 

@@ -1,6 +1,6 @@
-// Bad input over gRPC is refused with a message that names the limit; garbage on every port does no harm.
-// After each test all that two people can see is compared with what they saw before, at every node: nothing
-// of it has changed.
+// Checks that bad input over gRPC is refused with a message that names the limit, and that garbage on any
+// port does no harm. After each test, the fixture checks at every node that everything two users can see is
+// unchanged.
 #include <arpa/inet.h>
 #include <fmt/format.h>
 #include <gmock/gmock.h>
@@ -27,7 +27,8 @@ namespace {
 
 using ::testing::HasSubstr;
 
-// A line for each item of each page. Without page tokens and positions, which move while nodes keep house.
+// Fetches all pages of a list and appends one line for each item. Page tokens and read positions are left
+// out, because maintenance commands change them.
 template <class Request, class Call, class Items>
 void tell_pages(std::vector<std::string>& lines, const std::string& what, Request request, const Call& call,
                 const Items& items) {
@@ -52,7 +53,7 @@ void tell_messages(std::vector<std::string>& lines, const std::string& what, cli
       [](const auto& page) { return page.messages(); });
 }
 
-// All that the owner of this session can see.
+// Appends lines for everything that the client's account can see.
 void tell_all(std::vector<std::string>& lines, client::Client& client) {
   v1::ListAccountsRequest everybody;
   everybody.set_pattern("*");
@@ -76,7 +77,8 @@ void tell_all(std::vector<std::string>& lines, client::Client& client) {
 
 class BadInputSuite : public ::testing::Test {
  protected:
-  // Something of each kind is there to be changed: sent, received, read, unread, deleted.
+  // Creates sent, received, read, unread and deleted messages, so that each kind of unwanted change is
+  // detectable.
   BadInputSuite() {
     cluster_.wait_for_leader();
     client_ = cluster_.client();
@@ -106,7 +108,7 @@ class BadInputSuite : public ::testing::Test {
     }
   }
 
-  // As ann and bob see it through this node.
+  // Returns everything that ann and bob can see through `node`.
   [[nodiscard]] std::vector<std::string> visible_at(int node) const {
     std::vector<std::string> lines;
     const auto here = cluster_.client({node});
@@ -141,7 +143,7 @@ class BadInputSuite : public ::testing::Test {
     expect_refused(outcome, names, base::Code::invalid_argument);
   }
 
-  // Bytes as they are, to one method of one node. The status that comes back.
+  // Sends `bytes` unchanged as the request of `method` to node 1, and returns the call's status.
   [[nodiscard]] grpc::Status call_raw(const std::string& method, const std::string& bytes,
                                       const std::string& authorization) const {
     const auto channel =
@@ -167,7 +169,8 @@ class BadInputSuite : public ::testing::Test {
     return status;
   }
 
-  // And nothing has changed so far: from here on this test's own messages are there.
+  // Checks that nothing has changed so far, and that every node still accepts a write. Those writes become
+  // part of the expected state.
   void expect_alive() {
     expect_nothing_changed();
     for (const int node : cluster_.ids()) {
@@ -186,8 +189,8 @@ class BadInputSuite : public ::testing::Test {
   std::vector<std::string> before_;
 };
 
-// If it happened. Otherwise that nothing has changed would tell nothing.
-TEST_F(BadInputSuite, EveryKindOfChangeWouldBeSeen) {
+// Tests the fixture itself. Its check that nothing changed would be worthless if it could miss a change.
+TEST_F(BadInputSuite, FixtureDetectsEveryKindOfChange) {
   const auto expect_seen = [this](const std::string& what) {
     for (const int node : cluster_.ids()) {
       EXPECT_NE(visible_at(node), before_) << what << ", node " << node;
@@ -215,7 +218,7 @@ TEST_F(BadInputSuite, EveryKindOfChangeWouldBeSeen) {
   expect_seen("an account that is gone");
 }
 
-TEST_F(BadInputSuite, NamesAndPasswords) {
+TEST_F(BadInputSuite, RejectsInvalidNamesAndPasswords) {
   const auto create = [this](const std::string& name, const std::string& password) {
     v1::CreateAccountRequest request;
     request.set_name(name);
@@ -245,7 +248,7 @@ TEST_F(BadInputSuite, NamesAndPasswords) {
   }
 }
 
-TEST_F(BadInputSuite, BodiesSetsAndPages) {
+TEST_F(BadInputSuite, RejectsInvalidBodiesIdSetsAndPageParameters) {
   v1::SendMessageRequest send;
   send.set_recipient("ann");
   expect_invalid(client_->send_message(send), "is empty");
@@ -275,8 +278,9 @@ TEST_F(BadInputSuite, BodiesSetsAndPages) {
   EXPECT_THAT(listed.error().message, HasSubstr("64"));
 }
 
-// By the node itself, whatever sends them; our own client does not even send them.
-TEST_F(BadInputSuite, RequestsThatAreTooLarge) {
+// Parley's client library refuses oversized requests before sending them, so raw calls are needed to test the
+// node's own check.
+TEST_F(BadInputSuite, RejectsOversizedRequests) {
   v1::SendMessageRequest send;
   send.set_recipient("ann");
   for (const std::size_t size_bytes :
@@ -298,7 +302,7 @@ TEST_F(BadInputSuite, RequestsThatAreTooLarge) {
   expect_alive();
 }
 
-TEST_F(BadInputSuite, RequestIds) {
+TEST_F(BadInputSuite, RejectsMalformedRequestIds) {
   v1::SendMessageRequest send;
   send.set_recipient("ann");
   send.set_body("hello");
@@ -309,7 +313,7 @@ TEST_F(BadInputSuite, RequestIds) {
   }
 }
 
-TEST_F(BadInputSuite, Tokens) {
+TEST_F(BadInputSuite, RejectsInvalidTokens) {
   const std::string forged = ann_.substr(0, ann_.size() - 2) + (ann_.ends_with("AA") ? "BB" : "AA");
   for (const std::string& token :
        {std::string("garbage"), forged, std::string(1'000, 'A'), std::string("a b")}) {
@@ -322,10 +326,10 @@ TEST_F(BadInputSuite, Tokens) {
   EXPECT_EQ(base::to_string(client_->list_messages({}).error().code), "UNAUTHENTICATED");
 }
 
-TEST_F(BadInputSuite, WhatDoesNotParseSaysSo) {
+TEST_F(BadInputSuite, RejectsUnparsableRequestsAndUnknownMethods) {
   const std::string send = "/parley.v1.MessageService/SendMessage";
   const std::string bearer = "Bearer " + ann_;
-  // Field 2, a string, with a byte that is no UTF-8.
+  // Field 2 is a string whose bytes are not valid UTF-8.
   const auto bad_text = call_raw(send,
                                  "\x0a\x03"
                                  "ann\x12\x02\xff\xfe",
@@ -340,7 +344,7 @@ TEST_F(BadInputSuite, WhatDoesNotParseSaysSo) {
   expect_alive();
 }
 
-TEST_F(BadInputSuite, WhatChangesTheClusterIsNotServedHere) {
+TEST_F(BadInputSuite, ClientPortRefusesAdminOperations) {
   for (const std::string method :
        {"AddNode", "RemoveNode", "ReplaceNode", "TransferLeadership", "Backup", "VerifyNodes"}) {
     const auto status = call_raw("/parley.v1.ClusterService/" + method, "", "Bearer " + ann_);
@@ -351,7 +355,7 @@ TEST_F(BadInputSuite, WhatChangesTheClusterIsNotServedHere) {
   }
 }
 
-TEST_F(BadInputSuite, GarbageOnEveryPort) {
+TEST_F(BadInputSuite, SurvivesGarbageOnEveryPort) {
   std::minstd_rand random(7);
   for (const int node : cluster_.ids()) {
     for (const base::Address& address : cluster_.listening(node)) {
@@ -362,7 +366,7 @@ TEST_F(BadInputSuite, GarbageOnEveryPort) {
         to.sin_port = htons(address.port);
         to.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
         ASSERT_EQ(::connect(socket, reinterpret_cast<sockaddr*>(&to), sizeof(to)), 0) << to_string(address);
-        // After the beginning of either protocol, and after none.
+        // The random bytes follow an HTTP/2 preface, an HTTP/1.1 request head, or nothing.
         std::string bytes = round % 4 == 0 ? "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"
                             : round % 4 == 1
                                 ? "POST /parley.v1.MessageService/SendMessage HTTP/1.1\r\n"

@@ -1,4 +1,5 @@
-// `parley bench` against real nodes: every kind of load for a moment, its JSON, and no account left behind.
+// Tests `parley bench` against real nodes. Each kind of load runs briefly, must print valid JSON, and must
+// leave no accounts behind.
 #include <gmock/gmock.h>
 #include <google/protobuf/struct.pb.h>
 #include <google/protobuf/util/json_util.h>
@@ -24,12 +25,13 @@ namespace {
 using ::testing::HasSubstr;
 using ::testing::IsEmpty;
 
-// Passwords take long on a busy machine.
+// Generous, because hashing passwords is slow on a busy machine.
 constexpr const char* kPatience_s = "60";
-// Entries of the log: then it sends.
+// More log entries than the benchmark needs to create its accounts. After this many entries, it is sending
+// messages.
 constexpr std::uint64_t kMoreThanAccounts = 100;
 
-// One JSON object that `parley bench` printed.
+// Parses one JSON object that `parley bench` printed.
 class Figures {
  public:
   explicit Figures(const std::string& json) {
@@ -59,7 +61,7 @@ class BenchSuite : public ::testing::Test {
   }
   void TearDown() override { EXPECT_THAT(accounts(), IsEmpty()) << "left behind"; }
 
-  // Those that a bench makes.
+  // Returns the names of the existing accounts that a benchmark created.
   [[nodiscard]] std::vector<std::string> accounts() const {
     const CliResult result = ann_.run({"users", "bench-*"});
     EXPECT_EQ(result.exit_code, 0) << result.err;
@@ -97,7 +99,7 @@ class BenchSuite : public ::testing::Test {
   CliRunner ann_;
 };
 
-TEST_F(BenchSuite, Send) {
+TEST_F(BenchSuite, MeasuresSends) {
   EXPECT_EQ(bench({"send", "--clients", "8"}).number("clients"), 8);
   const Figures steady = bench({"send", "--rate", "100"});
   EXPECT_EQ(steady.number("rate_per_s"), 100);
@@ -108,7 +110,7 @@ TEST_F(BenchSuite, Send) {
   EXPECT_THAT(for_people.err, IsEmpty());
 }
 
-TEST_F(BenchSuite, ReadAndMix) {
+TEST_F(BenchSuite, MeasuresReadsAndMixedLoad) {
   const Figures reads = bench({"read", "--clients", "8"});
   EXPECT_EQ(reads.at("sends").struct_value().fields().at("acknowledged").number_value(), 0);
   (void)bench({"read", "--stale"});
@@ -128,7 +130,7 @@ TEST_F(BenchSuite, WatchersSeeEveryMessageOnce) {
             0);
 }
 
-TEST_F(BenchSuite, CtrlCEndsItWithAResultAndWithoutAccounts) {
+TEST_F(BenchSuite, CtrlCPrintsResultAndDeletesAccounts) {
   const std::uint64_t before = applied();
   const CliResult result = ann_.run_signalled(
       {"bench", "send", "--warmup", "0", "--seconds", "100", "--json", "--timeout", kPatience_s}, SIGINT,
@@ -139,8 +141,8 @@ TEST_F(BenchSuite, CtrlCEndsItWithAResultAndWithoutAccounts) {
   EXPECT_LT(figures.number("seconds"), 100);
 }
 
-// Ctrl-C twice, and a terminal that is closed meanwhile.
-TEST_F(BenchSuite, ABurstOfSignalsLeavesNoAccountsEither) {
+// The signals imitate a user who presses Ctrl-C twice while the terminal is being closed.
+TEST_F(BenchSuite, BurstOfSignalsStillDeletesAccounts) {
   const TempFolder home;
   const auto output = home.path() / "output";
   const std::uint64_t before = applied();
@@ -156,7 +158,7 @@ TEST_F(BenchSuite, ABurstOfSignalsLeavesNoAccountsEither) {
   EXPECT_EQ(sends.status(), 0);
 }
 
-TEST_F(BenchSuite, AKilledLeaderIsToldWithTheNextOne) {
+TEST_F(BenchSuite, FailoverReportNamesOldAndNewLeader) {
   const TempFolder home;
   const auto output = home.path() / "output";
   const auto text = [&output] {

@@ -1,4 +1,4 @@
-// What the cases assert again and again. Private to the cases.
+// Assertion macros for the base::Result of an API call.
 #pragma once
 
 #include <gmock/gmock.h>
@@ -8,12 +8,12 @@
 
 #include "base/error.h"
 
-// Stops the step unless `result` holds a value, and tells its error.
+// Unless `result` holds a value, reports its error and returns from the current function.
 #define PARLEY_ASSERT_OK(result)                                                      \
   ASSERT_TRUE((result).has_value()) << base::to_string((result).error().code) << ": " \
                                     << (result).error().message
 
-// The call was refused with this code, as something that did not happen.
+// Expects that the call failed with `expected_code`, the outcome "refused", and a non-empty reason.
 #define PARLEY_EXPECT_REFUSED(result, expected_code)                                                       \
   do {                                                                                                     \
     const auto& refused_result = (result);                                                                 \

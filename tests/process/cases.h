@@ -1,5 +1,5 @@
-// The cases of the chat: written once, as steps, so that a suite can run them one by one, or all in lock-step
-// with a restart of every node between any two steps. Owned by: a suite. One thread.
+// The API test cases. Each case is a list of steps, so that one suite can run the cases one by one, and
+// another can run them in lock-step and restart all nodes between steps. Not thread-safe.
 #pragma once
 
 #include <functional>
@@ -12,7 +12,7 @@ namespace parley::testing {
 
 struct Step {
   std::string name;
-  std::function<void()> run;  // asserts by GoogleTest
+  std::function<void()> run;  // Reports failures through GoogleTest's assertions.
 };
 
 struct Case {
@@ -20,7 +20,7 @@ struct Case {
   std::vector<Step> steps;
 };
 
-// `prefix` makes the names of accounts unique in a cluster: at most 8 characters.
+// `prefix` starts every account name, to keep the names unique in a cluster. It has at most 8 characters.
 [[nodiscard]] std::vector<Case> account_cases(const World& world, const std::string& prefix);
 [[nodiscard]] std::vector<Case> message_cases(const World& world, const std::string& prefix);
 [[nodiscard]] Case team_case(const World& world, const std::string& prefix);

@@ -1,5 +1,5 @@
-// `parley chat` on terminals, against real nodes: two people talk, one with a half-typed line, through a
-// failover.
+// Tests `parley chat` in tmux terminals against real nodes: a message arrives while a line is half typed, and
+// two users chat through a failover.
 #include <fmt/format.h>
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -32,7 +32,7 @@ class ChatTmuxSuite : public ::testing::Test {
   CliRunner bob_;
 };
 
-TEST_F(ChatTmuxSuite, AHalfTypedLineStaysWhileAMessageComesIn) {
+TEST_F(ChatTmuxSuite, IncomingMessageKeepsHalfTypedLine) {
   EXPECT_EQ(bob_.run({"send", "ann", "from", "before"}).exit_code, 0);
   const Tmux ann(chat(ann_, "bob"), 80, 24);
   ASSERT_TRUE(ann.wait_for("bob: from before")) << ann.screen();
@@ -55,7 +55,7 @@ TEST_F(ChatTmuxSuite, AHalfTypedLineStaysWhileAMessageComesIn) {
   EXPECT_TRUE(ann.wait_for("left with 0")) << ann.screen();
 }
 
-TEST_F(ChatTmuxSuite, TwoPeopleTalkThroughAFailover) {
+TEST_F(ChatTmuxSuite, TwoUsersChatThroughFailover) {
   const Tmux ann(chat(ann_, "bob"), 80, 24);
   const Tmux bob(chat(bob_, "ann"), 80, 24);
   ASSERT_TRUE(ann.wait_for("you are talking to bob"));

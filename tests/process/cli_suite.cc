@@ -1,4 +1,5 @@
-// `parley` against real nodes: every command, exit codes, --json, failover, an unknown outcome.
+// Tests the `parley` CLI against real nodes: its basic commands, exit codes, --json output, failover, unknown
+// outcomes and bad input.
 #include <gmock/gmock.h>
 #include <google/protobuf/util/json_util.h>
 #include <gtest/gtest.h>
@@ -52,7 +53,7 @@ class CliSuite : public ::testing::Test {
     EXPECT_THAT(result.out, IsEmpty());
     EXPECT_THAT(result.err, HasSubstr(why));
   }
-  // The id in "sent [12] to bob".
+  // Extracts the message id from output such as "sent [12] to bob".
   static std::string id_of(const CliResult& sent) {
     std::smatch match;
     EXPECT_TRUE(std::regex_search(sent.out, match, std::regex(R"(\[(\d+)\])"))) << sent.out << sent.err;
@@ -64,7 +65,7 @@ class CliSuite : public ::testing::Test {
   CliRunner bob_;
 };
 
-TEST_F(CliSuite, EveryCommand) {
+TEST_F(CliSuite, BasicAccountAndMessageCommandsWork) {
   expect_done(ann_.run({"users"}), HasSubstr("ann\nbob\n"));
   expect_done(ann_.run({"users", "b*", "--limit", "1"}), "bob\n");
   const auto sent = ann_.run({"send", "bob", "see", "you"});
@@ -89,17 +90,17 @@ TEST_F(CliSuite, EveryCommand) {
   expect_refused(bob_.run({"send", "ann", "hello?"}), "Recipient does not exist.");
 }
 
-TEST_F(CliSuite, WhoMayOpenANodesFolderNeedsNoLogInForTheCluster) {
+TEST_F(CliSuite, ClusterCommandsNeedNoLoginWithAccessToDataFolder) {
   const CliRunner nobody("");
   for (const int node : cluster_.ids()) {
     const std::string folder = cluster_.data_folder(node).string();
     expect_done(nobody.run({"cluster", "status", "--data", folder}), HasSubstr("leader"));
-    // There is no such node.
+    // Node 99 does not exist, so the removal is refused.
     expect_refused(nobody.run({"cluster", "remove", "99", "--data", folder}), "");
   }
 }
 
-TEST_F(CliSuite, JsonIsTheApisMessages) {
+TEST_F(CliSuite, JsonOutputParsesAsApiMessages) {
   const auto sent = parsed<v1::SendMessageResponse>(ann_.run({"--json", "send", "bob", "hi"}).out);
   EXPECT_EQ(sent.message().body(), "hi");
   const auto inbox = lines_of(bob_.run({"inbox", "--json"}).out);
@@ -116,14 +117,14 @@ TEST_F(CliSuite, JsonIsTheApisMessages) {
   EXPECT_EQ(parsed<v1::WatchResponse>(watched.back()).message().body(), "hi");
 }
 
-TEST_F(CliSuite, ProfilesAreSessionsSideBySide) {
+TEST_F(CliSuite, ProfilesHoldSeparateSessions) {
   expect_done(ann_.run({"--profile", "second", "login", "bob", "--password-stdin"}, kPassword),
               HasSubstr("bob"));
   expect_done(ann_.run({"--profile", "second", "send", "ann", "from", "bob"}), HasSubstr("to ann"));
   EXPECT_THAT(ann_.run({"inbox"}).out, HasSubstr("from bob"));
 }
 
-TEST_F(CliSuite, GoesOnThroughAFailover) {
+TEST_F(CliSuite, KeepsWorkingThroughFailover) {
   const int leader = cluster_.wait_for_leader();
   cluster_.stop(leader, SIGKILL);
   for (int i = 0; i < 4; ++i) {
@@ -132,7 +133,7 @@ TEST_F(CliSuite, GoesOnThroughAFailover) {
   EXPECT_THAT(lines_of(bob_.run({"inbox"}).out), SizeIs(4));
 }
 
-TEST_F(CliSuite, UnavailableSaysSoAndStaleReadsSayHowOldTheyAre) {
+TEST_F(CliSuite, ReportsUnavailableWithoutMajorityAndAgeOfStaleReads) {
   expect_done(ann_.run({"send", "ann", "a", "note"}), HasSubstr("sent"));
   const int leader = cluster_.wait_for_leader();
   const int last = cluster_.any_follower(leader);
@@ -142,12 +143,13 @@ TEST_F(CliSuite, UnavailableSaysSoAndStaleReadsSayHowOldTheyAre) {
       cluster_.stop(node, SIGKILL);
     }
   }
-  // Once the last node knows that it is alone.
+  // Wait until the last node has noticed that it has no majority.
   ASSERT_TRUE(wait_until([&] {
     const auto status = cluster_.status(last);
     return status && !status->writable();
   }));
-  // Where the time ends within an attempt nobody knows why: then it is asked anew.
+  // If the timeout expires in the middle of an attempt, the outcome is unknown (exit code 4). The command is
+  // then repeated.
   const auto expect_unavailable = [&](const std::vector<std::string>& arguments) {
     CliResult result = ann_.run(arguments);
     for (int again = 0; again < 2 && result.exit_code == 4; ++again) {
@@ -162,12 +164,12 @@ TEST_F(CliSuite, UnavailableSaysSoAndStaleReadsSayHowOldTheyAre) {
   EXPECT_THAT(stale.err, HasSubstr("ms old"));
 }
 
-TEST_F(CliSuite, AnUnknownOutcomeIsAskedAgainAndNeverDoneTwice) {
+TEST_F(CliSuite, RetryWithPrintedRequestIdSendsOnlyOnce) {
   FaultyProxy proxy(cluster_.client_address(cluster_.wait_for_leader()));
   CliRunner through_proxy(to_string(proxy.address()));
   expect_done(through_proxy.run({"login", "ann", "--password-stdin"}, kPassword), HasSubstr("ann"));
-  // gRPC connects and sends before it hears anything, but the program waits for the connection: let that
-  // through.
+  // The CLI waits for the connection's handshake before it sends a request, so let the handshake through and
+  // drop only the responses.
   proxy.drop_data_replies();
   const auto result = through_proxy.run({"send", "bob", "once", "--timeout", "8"});
   EXPECT_EQ(result.exit_code, 4) << result.out << result.err;
@@ -182,8 +184,9 @@ TEST_F(CliSuite, AnUnknownOutcomeIsAskedAgainAndNeverDoneTwice) {
   EXPECT_THAT(lines_of(bob_.run({"inbox"}).out), SizeIs(1));
 }
 
-// The first attempt reaches a node and its reply is lost; while it is asked again, the way back opens.
-TEST_F(CliSuite, J22_ALostReplyIsToldAsUnknownWhileItIsAskedAgainAndThenAsSent) {
+// The first attempt reaches the node, but its reply is lost. The proxy passes replies again once the CLI
+// reports that it is retrying.
+TEST_F(CliSuite, J22_LostReplyIsReportedAsUnknownUntilRetrySucceeds) {
   FaultyProxy proxy(cluster_.client_address(cluster_.wait_for_leader()));
   const CliRunner through_proxy(to_string(proxy.address()));
   expect_done(through_proxy.run({"login", "ann", "--password-stdin"}, kPassword), HasSubstr("ann"));
@@ -202,7 +205,7 @@ TEST_F(CliSuite, J22_ALostReplyIsToldAsUnknownWhileItIsAskedAgainAndThenAsSent) 
   EXPECT_THAT(lines_of(bob_.run({"inbox"}).out), ElementsAre(HasSubstr("once")));
 }
 
-// What nothing that is refused may change.
+// Records what ann can see through the CLI, to check later that refused commands changed nothing.
 class SeenByAnn {
  public:
   explicit SeenByAnn(const CliRunner& ann) : ann_(ann), before_(rows()) {}
@@ -217,8 +220,7 @@ class SeenByAnn {
   std::string before_;
 };
 
-// Bad input is refused with a message that names the limit.
-TEST_F(CliSuite, BadInputNamesItsLimit) {
+TEST_F(CliSuite, BadInputIsRefusedWithMessageNamingTheLimit) {
   const std::string id = id_of(ann_.run({"send", "ann", "a", "note"}));
   expect_done(bob_.run({"send", "ann", "hello"}), HasSubstr("sent"));
   const SeenByAnn unchanged(ann_);
@@ -255,8 +257,9 @@ TEST_F(CliSuite, BadInputNamesItsLimit) {
   expect_done(ann_.run({"send", "bob", "-"}, std::string(16'384, 'x')), HasSubstr("sent"));
 }
 
-// 7701 for 7700, say. Which server is asked first is chance.
-TEST_F(CliSuite, APeerPortInTheListIsNoHarmAndAloneItIsNamed) {
+// A user may list a peer port by mistake, such as 7701 instead of 7700. The CLI picks its first server at
+// random, so the test sends several messages.
+TEST_F(CliSuite, SkipsPeerPortInServerListAndReportsItIfAlone) {
   const std::string peer_port = to_string(cluster_.listening(1).at(1));
   ann_.set_servers(peer_port + "," + cluster_.servers({2}));
   for (int i = 0; i < 6; ++i) {
@@ -268,7 +271,7 @@ TEST_F(CliSuite, APeerPortInTheListIsNoHarmAndAloneItIsNamed) {
   expect_refused(ann_.run({"inbox"}), peer_port + " does not take clients' calls");
 }
 
-TEST_F(CliSuite, ANodeOfAnotherClusterInTheListIsNoHarmAndAloneItSaysSo) {
+TEST_F(CliSuite, SkipsNodeOfAnotherClusterAndReportsInvalidSessionIfAlone) {
   Cluster other(1);
   other.wait_for_leader();
   ann_.set_servers(other.servers() + "," + cluster_.servers({1}));
@@ -280,8 +283,8 @@ TEST_F(CliSuite, ANodeOfAnotherClusterInTheListIsNoHarmAndAloneItSaysSo) {
   expect_refused(ann_.run({"send", "bob", "hello"}), "The session is not valid; log in again");
 }
 
-// Of a form that no node ever gave, of another cluster, and such as cannot even be sent.
-TEST_F(CliSuite, TokensThatAreNoneAreRefused) {
+// Covers a malformed token, a token of another cluster, and tokens that cannot be sent in a header.
+TEST_F(CliSuite, InvalidTokensAreRefusedWithAdviceToLogIn) {
   const auto file = ann_.config_home() / "parley" / "default.toml";
   const std::string of_another_cluster(54, 'A');
   for (const auto& [token, advice] : std::vector<std::pair<std::string, std::string>>{

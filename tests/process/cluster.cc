@@ -39,7 +39,7 @@ std::string last_lines(const std::string& text, std::size_t count) {
   return at == std::string::npos || at == 0 ? text : text.substr(at + 1);
 }
 
-// Each file with its size, of a folder that a running node may change meanwhile.
+// Lists each file under `folder` with its size. Tolerates a running node that changes the folder meanwhile.
 std::string listing(const std::filesystem::path& folder) {
   std::set<std::string> lines;
   std::error_code error;
@@ -169,8 +169,9 @@ bool blocks_sigterm(const std::filesystem::path& thread) {
   return false;
 }
 
-// One that has only just begun dies of SIGTERM, as every program does before its first line. The thread that
-// waits for signals does not block them; the others do.
+// If `signal` is SIGTERM, waits until the node has set up its signal handling. Before that, SIGTERM would
+// kill the node instead of shutting it down cleanly. The set-up is done once any thread blocks SIGTERM: all
+// threads block it, except for the thread that is waiting for signals.
 void wait_until_it_listens(const Process& process, int signal) {
   const auto listens = [&process] {
     std::error_code gone;
@@ -330,7 +331,7 @@ int Cluster::wait_for_leader_among(const std::vector<int>& nodes) {
       kPatience);
   EXPECT_TRUE(found) << "no leader that all running nodes follow";
   if (!found) {
-    print_evidence();  // the destructor is not reached
+    print_evidence();  // The ensure() below aborts, so the destructor will not print them.
   }
   base::ensure(found, "a cluster with a majority has a leader");
   return leader;
@@ -362,8 +363,8 @@ int Cluster::any_follower(int leader) {
   base::stop_process("there is a follower");
 }
 
-// What to look at after a failure: how each node is, the end of its log, and what its folder holds; and what
-// a sanitizer said, in whichever of its lives that was.
+// Prints, for each node, whether it is running, the end of its log and the files in its data folder. Also
+// prints the first sanitizer report in the log, which may come from an earlier process run.
 void Cluster::print_evidence() {
   constexpr std::size_t kLines = 30;
   for (const int node : ids()) {

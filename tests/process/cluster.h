@@ -1,5 +1,7 @@
-// Cluster: real parleyd processes on this machine, killed, frozen, started again and wiped from outside.
-// Owned by: a test. One thread: nodes die with the thread that started them.
+// Cluster runs real parleyd processes on this machine and lets a test kill, freeze, restart and wipe them.
+//
+// Start and stop nodes only on the test's main thread, because a node is killed when the thread that started
+// it exits.
 #pragma once
 
 #include <chrono>
@@ -26,16 +28,17 @@ struct NodeAddresses {
 
 struct ClusterOptions {
   int nodes = 5;
-  int founders = 0;  // the first of them; whoever comes later joins them. 0: all
+  // How many nodes bootstrap the cluster. Nodes with higher ids start with --join. Zero means all nodes.
+  int founders = 0;
   bool start_now = true;
-  // Empty: loopback and free ports.
+  // The addresses that each node listens on. If empty, the nodes use free loopback ports.
   std::vector<NodeAddresses> addresses;
-  // Which parleyd a node is at its next start. Empty: the one of this build.
+  // Returns the path of the parleyd binary for a node's next start. If empty, this build's parleyd is used.
   std::function<std::string(int node)> program{};
-  // Tests of several machines: a command in front of parleyd's, and flags after it. By node id.
+  // Given a node id, these return the words to put before the parleyd command, and the flags to append to it.
   std::function<std::vector<std::string>(int node)> wrapper;
   std::function<std::vector<std::string>(int node)> extra_flags;
-  // As the others and the clients see them. Empty: as `addresses`.
+  // The addresses at which peers and clients reach each node. If empty, they are the same as `addresses`.
   std::vector<NodeAddresses> advertised;
 };
 
@@ -44,7 +47,8 @@ class Cluster {
  public:
   explicit Cluster(ClusterOptions options);
   explicit Cluster(int nodes) : Cluster(ClusterOptions{.nodes = nodes}) {}
-  ~Cluster();  // ends every node; after a failure it prints the ends of their logs, and their files
+  // Kills all nodes. If the test has failed, first prints the end of each node's log and lists its files.
+  ~Cluster();
 
   Cluster(const Cluster&) = delete;
   Cluster& operator=(const Cluster&) = delete;
@@ -54,50 +58,56 @@ class Cluster {
   [[nodiscard]] std::vector<int> all_but(int node) const;
 
   void start(int node);
-  void start_all();  // but whoever is to join
-  // With a --cluster list that lacks one of the others.
+  void start_all();  // Starts the initial nodes that are not running, but no node that uses --join.
+  // Starts the node with a --cluster list that omits one of the other nodes.
   void start_with_other_list(int node);
-  // To join, and it finds nobody: `parley cluster add` has to name its address.
+  // Starts a joining node with a --join address on which nothing listens. The node can then become a member
+  // only through `parley cluster add`.
   void start_to_be_added(int node);
-  // SIGKILL or SIGTERM, and waits for the end. SIGTERM has to end it within 30 s, with exit code 0.
+  // Sends `signal` (SIGKILL or SIGTERM) and waits for the node to exit. After SIGTERM, the test fails unless
+  // the node exits with code 0 within 30 s.
   void stop(int node, int signal);
-  void stop(const std::vector<int>& nodes, int signal);  // all of them at once
+  void stop(const std::vector<int>& nodes, int signal);  // Signals all nodes before waiting for any.
   void stop_all(int signal);
-  void freeze(int node);  // SIGSTOP
-  void thaw(int node);    // SIGCONT
-  void wipe(int node);    // empties its folder; it must not run
+  void freeze(int node);  // Sends SIGSTOP.
+  void thaw(int node);    // Sends SIGCONT.
+  void wipe(int node);    // Deletes the node's data folder. The node must not be running.
   [[nodiscard]] bool is_running(int node);
 
   [[nodiscard]] base::Address client_address(int node) const;
   [[nodiscard]] base::Address http_address(int node) const;
   [[nodiscard]] base::Address peer_address(int node) const;
-  // Where it listens.
+  // Returns the client, peer and HTTP addresses that the node listens on, in that order.
   [[nodiscard]] std::vector<base::Address> listening(int node) const;
-  [[nodiscard]] std::string servers() const;  // of all, for --servers
+  [[nodiscard]] std::string servers() const;  // The --servers value for all nodes.
   [[nodiscard]] std::string servers(const std::vector<int>& nodes) const;
-  // Of these, for --cluster: as nodes name it.
+  // Returns the --cluster value for `nodes`, in the form "1=host:port,2=host:port".
   [[nodiscard]] std::string members_list(const std::vector<int>& nodes) const;
   [[nodiscard]] std::filesystem::path folder() const { return folder_.path(); }
   [[nodiscard]] std::filesystem::path data_folder(int node) const;
   [[nodiscard]] std::filesystem::path log_file(int node) const;
   [[nodiscard]] std::string log(int node) const;
-  // New ports for every node; they must not run.
+  // Assigns new ports to every node. No node may be running.
   void change_all_addresses();
 
-  // Of these nodes (none named: of all), without a session.
+  // These create options or a client that uses only `nodes`, or all nodes if the list is empty. The client
+  // has no session token yet.
   [[nodiscard]] client::ClientOptions client_options(const std::vector<int>& nodes = {}) const;
   [[nodiscard]] std::unique_ptr<client::Client> client(const std::vector<int>& nodes = {}) const;
 
-  // What a node says of itself; nothing: it does not answer.
+  // Returns the node's GetStatus response, or nullopt if the node does not respond.
   [[nodiscard]] std::optional<v1::GetStatusResponse> status(int node);
-  // Waits until every running node follows one leader and can write; fails the test after two minutes.
+  // Waits until all running nodes report the same leader and accept writes, and returns the leader's id.
+  // Aborts the test program after two minutes.
   int wait_for_leader();
-  // Of these nodes alone: the others may be cut off.
+  // Like wait_for_leader(), but considers only `nodes`. The other nodes may be partitioned away.
   int wait_for_leader_among(const std::vector<int>& nodes);
-  // As above, after all nodes were wiped: what this fixture knew of the old cluster is forgotten.
+  // Like wait_for_leader(), for use after all nodes were wiped. Discards the session token of the old
+  // cluster.
   int wait_for_new_cluster();
   // Waits until these nodes have applied at least `position`.
   void wait_until_applied(const std::vector<int>& nodes, std::uint64_t position);
+  // Returns the lowest id of a running node other than `leader`.
   [[nodiscard]] int any_follower(int leader);
 
  private:
@@ -110,8 +120,8 @@ class Cluster {
 
   ClusterOptions options_;
   TempFolder folder_;
-  std::vector<std::unique_ptr<Process>> processes_;  // by id - 1
-  std::string observer_token_;                       // of an account that only asks for the status
+  std::vector<std::unique_ptr<Process>> processes_;  // Indexed by node id - 1.
+  std::string observer_token_;                       // For the account that status() uses.
 };
 
 }  // namespace parley::testing

@@ -1,4 +1,5 @@
-// The API over Connect, as JSON or protobuf: each call on a connection of its own to the next of the nodes.
+// Implements ApiUnderTest over the Connect protocol, with JSON or protobuf. Each attempt opens a new
+// connection to the next node in turn.
 #include <google/protobuf/descriptor.h>
 #include <google/protobuf/struct.pb.h>
 #include <google/protobuf/util/json_util.h>
@@ -31,7 +32,7 @@ constexpr std::array<std::string_view, 17> kCodes = {
     "aborted",   "out_of_range",   "unimplemented",     "internal",           "unavailable",
     "data_loss", "unauthenticated"};
 
-// "/parley.v1.MessageService/SendMessage"
+// Returns the method's URL path, such as "/parley.v1.MessageService/SendMessage".
 std::string path_of(const std::string& method) {
   const auto* file =
       google::protobuf::DescriptorPool::generated_pool()->FindFileByName("parley/v1/api.proto");
@@ -54,7 +55,7 @@ std::string from_base64(const std::string& text) {
   return bytes;
 }
 
-// The body of an error, as the client library reads that of gRPC.
+// Converts a Connect error body to a gRPC status, and decodes that status with the client library.
 client::AttemptError error_of(const test::HttpReply& reply) {
   google::protobuf::Struct json;
   base::ensure(google::protobuf::util::JsonStringToMessage(reply.body, &json).ok(), "an error is JSON");
@@ -116,7 +117,7 @@ class ConnectApi final : public ApiUnderTest {
     return bytes;
   }
 
-  // Nothing: it has to be tried again.
+  // Makes one attempt. Returns nullopt if the call must be retried.
   std::optional<base::Result<void>> attempt(const std::string& path, const std::string& token,
                                             const std::string& body, Message& response) {
     const auto& node = nodes_.at(next_++ % nodes_.size());
@@ -129,7 +130,7 @@ class ConnectApi final : public ApiUnderTest {
     }
     const auto reply = connection.ask("POST", path, headers, body);
     if (reply.status == 0) {
-      return std::nullopt;  // the node has gone
+      return std::nullopt;  // The node did not respond.
     }
     if (reply.status == 200) {
       base::ensure(reply.header("content-type") == type, "the answer has the type of the request");

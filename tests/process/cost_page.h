@@ -1,6 +1,7 @@
-// CostPage: what a node asks of its kernel and its allocator, counted by a library that stands in front of
-// both (count_preload.cc), in a file that the test has mapped. Owned by: the test. Any thread of either
-// process.
+// CostPage holds the counts of a node's allocations, system calls and frames. A preloaded library
+// (count_preload.cc) updates them in a file that the test also maps.
+//
+// Any thread of either process may access the counters.
 #pragma once
 
 #include <atomic>
@@ -10,9 +11,9 @@ namespace parley::testing {
 
 struct CostPage {
   std::atomic<std::uint64_t> allocations;
-  std::atomic<std::uint64_t> socket_calls;  // to send, receive, or wait for either
-  std::atomic<std::uint64_t> file_calls;    // to read, write or sync
-  std::atomic<std::uint64_t> frames;        // sent: of HTTP/2, and to other nodes
+  std::atomic<std::uint64_t> socket_calls;  // Sends, receives and epoll waits.
+  std::atomic<std::uint64_t> file_calls;    // Reads, writes and syncs.
+  std::atomic<std::uint64_t> frames;        // HTTP/2 frames and peer frames that were sent.
 };
 
 inline constexpr const char* kCostPageVariable = "PARLEY_TEST_COST_PAGE";

@@ -1,5 +1,5 @@
-// What a send may ask of the kernel and the allocator, counted, since no busy machine changes that: so that a
-// change which makes each send dearer is seen, and no stopwatch is needed.
+// Limits the allocations, system calls and frames that one send may cost. Unlike timings, these counts do not
+// depend on how busy the machine is, so they reliably reveal a change that makes sends more expensive.
 #include <fcntl.h>
 #include <fmt/format.h>
 #include <gtest/gtest.h>
@@ -28,6 +28,7 @@ struct Cost {
   double frames = 0;
 };
 
+// Holds the counters of one node, and provides the command prefix that preloads the counting library.
 class CountedNode {
  public:
   CountedNode() {
@@ -59,7 +60,8 @@ class CountedNode {
   CostPage* page_ = nullptr;
 };
 
-// Of one `what` of `count`, without what the node does meanwhile in any case.
+// Calls `operation` `count` times and returns the node's average cost per call. `idle` is the node's cost per
+// second when idle, which is subtracted.
 template <class What>
 Cost cost_of(const CountedNode& node, int count, const Cost& idle, What what) {
   const Cost before = node.so_far();
@@ -78,7 +80,7 @@ Cost cost_of(const CountedNode& node, int count, const Cost& idle, What what) {
           .frames = each(&Cost::frames)};
 }
 
-// Heartbeats and ticks.
+// Measures the cost per second of an idle node, which comes from heartbeats and ticks.
 Cost idle_per_s(const CountedNode& node) {
   const Cost before = node.so_far();
   const Clock::time_point began = Clock::now();
@@ -91,8 +93,8 @@ Cost idle_per_s(const CountedNode& node) {
           .frames = (after.frames - before.frames) / seconds};
 }
 
-// One client, one message at a time: the dearest way, since nothing is shared with others.
-TEST(CostSuite, ASendAsksForNoMoreThanItNeeds) {
+// One client sends one message at a time. This is the most expensive case, because nothing is batched.
+TEST(CostSuite, SendStaysWithinAllocationAndSyscallBudget) {
   std::vector<CountedNode> nodes(3);
   Cluster cluster({.nodes = 3, .wrapper = [&nodes](int node) {
                      return nodes.at(static_cast<std::size_t>(node - 1)).wrapper();
@@ -113,7 +115,7 @@ TEST(CostSuite, ASendAsksForNoMoreThanItNeeds) {
     EXPECT_TRUE(std::holds_alternative<client::Done<v1::SendMessageResponse>>(client->send_message(message)));
   };
   for (int i = 0; i < 50; ++i) {
-    send();  // what is made once is there
+    send();  // Warm up, so that one-time costs are not counted.
   }
   for (const int node : cluster.ids()) {
     const CountedNode& counted = nodes.at(static_cast<std::size_t>(node - 1));
@@ -125,7 +127,8 @@ TEST(CostSuite, ASendAsksForNoMoreThanItNeeds) {
     EXPECT_LT(one.allocations, node == leader ? 300 : 110);
     EXPECT_LT(one.socket_calls, node == leader ? 28 : 15);
     EXPECT_LT(one.file_calls, 3);
-    // The leader: head, message and trailers; to each follower the entry, and that it is committed.
+    // The leader sends the client three frames (headers, message and trailers), and each follower two (the
+    // entry and its commit).
     EXPECT_LT(one.frames, node == leader ? 9 : 3);
     EXPECT_GT(counted.so_far().frames, 0);
   }

@@ -1,4 +1,5 @@
-// A library that is loaded in front of one node's others, and counts what it asks of them (cost_page.h).
+// An LD_PRELOAD library that counts a node's allocations, socket and file calls, and sent frames. The counts
+// go to the shared memory that cost_page.h describes.
 #include <dlfcn.h>
 #include <fcntl.h>
 #include <pthread.h>
@@ -18,13 +19,14 @@ namespace {
 
 using parley::testing::CostPage;
 
+// Returns the original function that this library overrides under `name`.
 template <class Function>
 Function* next(const char* name) {
   return reinterpret_cast<Function*>(::dlsym(RTLD_NEXT, name));
 }
 
 CostPage* map_page() {
-  static CostPage nowhere{};  // of a program that was started without one
+  static CostPage nowhere{};  // Used if the program was started without a file for the counters.
   const char* const path = std::getenv(parley::testing::kCostPageVariable);
   const int file = path == nullptr ? -1 : ::open(path, O_RDWR | O_CLOEXEC);
   void* const memory =
@@ -32,7 +34,9 @@ CostPage* map_page() {
   return memory == MAP_FAILED ? &nowhere : static_cast<CostPage*>(memory);
 }
 
-// The index of searches works only where sends come slowly: a busy machine would add it to their cost.
+// Whether the calling thread's costs are ignored, which is true for the search thread. That thread indexes
+// messages only while sends arrive slowly, so counting it would make sends look more expensive on a busy
+// machine.
 bool& is_left_out() {
   [[gnu::tls_model("initial-exec")]] thread_local bool of_this_thread = false;
   return of_this_thread;
@@ -44,7 +48,9 @@ CostPage& page() {
   return is_left_out() ? aside : *mapped;
 }
 
-// A node writes whole frames, as long as the other end takes them (docs/architecture.md).
+// Counts the peer frames in one write (see docs/architecture.md for their format). A socket is recognized as
+// a peer connection by its greeting. This relies on a node writing whole frames, which it does as long as the
+// peer keeps reading.
 void count_frames_for_nodes(int socket, const iovec& written) {
   constexpr std::size_t kHeadBytes = 5;
   static std::array<bool, 1024> is_for_node{};
@@ -55,7 +61,7 @@ void count_frames_for_nodes(int socket, const iovec& written) {
     std::uint32_t size_bytes = 0;
     bytes.copy(reinterpret_cast<char*>(&size_bytes), sizeof size_bytes);
     if (kHeadBytes + size_bytes > bytes.size()) {
-      return;  // the greeting, or the number is another socket's by now
+      return;  // This is the greeting, or the descriptor has been reused for another connection.
     }
     ++page().frames;
     bytes.remove_prefix(kHeadBytes + size_bytes);
@@ -64,7 +70,7 @@ void count_frames_for_nodes(int socket, const iovec& written) {
 
 }  // namespace
 
-// The allocator has one of its own, which does not pass through malloc.
+// tcmalloc defines its own operator new, which does not call malloc(), so it is counted separately.
 // NOLINTNEXTLINE(misc-new-delete-overloads,cert-dcl54-cpp)
 void* operator new(std::size_t size) {
   static auto* const real = next<void*(std::size_t)>("_Znwm");
@@ -72,7 +78,7 @@ void* operator new(std::size_t size) {
   return real(size);
 }
 
-// NOLINTBEGIN(cert-dcl37-c,cert-dcl51-cpp,bugprone-reserved-identifier): its names
+// NOLINTBEGIN(cert-dcl37-c,cert-dcl51-cpp,bugprone-reserved-identifier): the C library's names
 extern "C" {
 
 void* malloc(std::size_t size) {

@@ -1,5 +1,5 @@
-// `parley demo`: by itself through every fault, and on a terminal with a person at the keys. Whatever ends
-// it, no node is left behind.
+// Tests `parley demo`, both in automatic mode and interactively on a terminal, and checks that no node keeps
+// running after the demo exits. Also tests `parley open`.
 #include <fmt/format.h>
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -32,7 +32,7 @@ class DemoSuite : public ::testing::Test {
  protected:
   [[nodiscard]] std::string folder() const { return folder_.path().string(); }
 
-  // Command lines of all processes that were started with this test's folder, but for the demo's own.
+  // Returns the command lines of all parleyd processes that use this test's folder.
   [[nodiscard]] std::vector<std::string> nodes_left() const {
     std::vector<std::string> left;
     std::error_code error;
@@ -53,7 +53,8 @@ class DemoSuite : public ::testing::Test {
                        program("parley").string());
   }
 
-  // On a slow and busy machine it takes longer than a CliRunner waits. `keys` empty: the whole script.
+  // Runs the demo in automatic mode with the script `keys`, or its full script if `keys` is empty, and
+  // returns the output. This does not use CliRunner, whose timeout is too short on a slow or busy machine.
   [[nodiscard]] std::string output_of_the_script(const std::string& keys = {}) const {
     const TempFolder home;
     const auto output = home.path() / "output";
@@ -78,8 +79,8 @@ class DemoSuite : public ::testing::Test {
     return text.str();
   }
 
-  // Whether `seen` comes of this key. Where nobody leads at that moment it does nothing and says so: then it
-  // is pressed again, once those words are gone.
+  // Presses `key` and returns whether the text `expected` then appears. While there is no leader, the demo
+  // ignores the key and shows a notice. In that case the key is pressed again after the notice disappears.
   [[nodiscard]] static bool press_until(const Tmux& terminal, const std::string& key,
                                         const std::string& seen) {
     const std::string nobody = "nobody leads right now";
@@ -101,7 +102,7 @@ class DemoSuite : public ::testing::Test {
   CliRunner cli_{""};
 };
 
-TEST_F(DemoSuite, ByItselfThroughEverythingNothingIsLostOrDoubled) {
+TEST_F(DemoSuite, FullAutoScriptLosesAndDuplicatesNothing) {
   const std::string out = output_of_the_script();
   EXPECT_THAT(out, AllOf(ContainsRegex("lost +0\n"), ContainsRegex("doubled +0\n")));
   EXPECT_THAT(out, ContainsRegex("acknowledged +[0-9,]*[1-9]"));
@@ -113,7 +114,7 @@ TEST_F(DemoSuite, ByItselfThroughEverythingNothingIsLostOrDoubled) {
   }
   EXPECT_THAT(nodes_left(), IsEmpty());
 
-  // The same folder again: the accounts are there, and only the new messages are counted.
+  // Run again on the same folder. The accounts already exist, and only the new messages are counted.
   const auto again =
       cli_.run({"--json", "demo", "--auto", "--script", "l", "--pause", "0.3", "--data", folder()});
   EXPECT_EQ(again.exit_code, 0) << again.out << again.err;
@@ -121,7 +122,7 @@ TEST_F(DemoSuite, ByItselfThroughEverythingNothingIsLostOrDoubled) {
               AllOf(HasSubstr("\"lost\":0,\"doubled\":0"), ContainsRegex("\"acknowledged\":[1-9]")));
 }
 
-TEST_F(DemoSuite, AWipedNodeAndANewOneLearnAndAreCounted) {
+TEST_F(DemoSuite, WipedAndAddedNodesCatchUpAndBecomeVoters) {
   const std::string out = output_of_the_script("wa");
   EXPECT_THAT(out, AllOf(ContainsRegex("lost +0\n"), ContainsRegex("doubled +0\n")));
   EXPECT_THAT(out, ContainsRegex("wiped the disk of node [1-5]: no write"));
@@ -129,7 +130,7 @@ TEST_F(DemoSuite, AWipedNodeAndANewOneLearnAndAreCounted) {
   EXPECT_THAT(out, AllOf(HasSubstr("added node 6"), HasSubstr("node 6 has caught up: it votes")));
   EXPECT_THAT(out, HasSubstr("Counted at all six nodes"));
 
-  // The same folder again: the sixth is there from the start, and there is room for one more.
+  // Run again on the same folder. Node 6 is a member from the start, and one more node can be added.
   const Tmux terminal(on_a_terminal(), 80, 24);
   ASSERT_TRUE(terminal.wait_for("LEADER")) << terminal.screen();
   ASSERT_TRUE(terminal.wait_for("6    runs     follower")) << terminal.screen();
@@ -147,7 +148,7 @@ TEST_F(DemoSuite, AWipedNodeAndANewOneLearnAndAreCounted) {
   EXPECT_THAT(nodes_left(), IsEmpty());
 }
 
-TEST_F(DemoSuite, APersonAtTheKeysSeesWhatHappens) {
+TEST_F(DemoSuite, ScreenShowsEffectOfEachKey) {
   const Tmux terminal(on_a_terminal(), 90, 30);
   ASSERT_TRUE(terminal.wait_for("LEADER")) << terminal.screen();
   ASSERT_TRUE(terminal.wait_until([](const std::string& screen) { return screen.contains("█"); }))
@@ -170,10 +171,11 @@ TEST_F(DemoSuite, APersonAtTheKeysSeesWhatHappens) {
   EXPECT_THAT(nodes_left(), IsEmpty());
 }
 
-TEST_F(DemoSuite, WithoutAMajorityItSaysSoAndCtrlCStillCounts) {
+TEST_F(DemoSuite, ReportsLostMajorityAndStillCountsMessagesAfterCtrlC) {
   const Tmux terminal(on_a_terminal() + "; read -p 'echo? ' word; echo \"[$word]\"", 90, 30);
   ASSERT_TRUE(terminal.wait_for("LEADER")) << terminal.screen();
-  // Four, not three: where that takes long, the first two do not count any more.
+  // Kill four nodes rather than three. If the kills are slow, the first two nodes are demoted meanwhile, and
+  // a third kill would leave a majority.
   for (const char* const node : {"1", "2", "3", "4"}) {
     terminal.press(node);
     ASSERT_TRUE(terminal.wait_for(fmt::format("node {}: k kills it", node))) << terminal.screen();
@@ -189,7 +191,7 @@ TEST_F(DemoSuite, WithoutAMajorityItSaysSoAndCtrlCStillCounts) {
   EXPECT_THAT(nodes_left(), IsEmpty());
 }
 
-TEST_F(DemoSuite, WhateverEndsItNoNodeIsLeft) {
+TEST_F(DemoSuite, NodesExitWhenDemoIsTerminatedOrKilled) {
   for (const int signal : {SIGTERM, SIGKILL}) {
     const auto result =
         cli_.run_until({"demo", "--auto", "--pause", "100", "--data", folder()}, "(leader)", signal);
@@ -198,7 +200,7 @@ TEST_F(DemoSuite, WhateverEndsItNoNodeIsLeft) {
   }
 }
 
-TEST_F(DemoSuite, WrongWordsAreToldPlainly) {
+TEST_F(DemoSuite, ReportsInvalidScriptAndDataFolder) {
   const auto script = cli_.run({"demo", "--auto", "--script", "lx"});
   EXPECT_EQ(script.exit_code, 2);
   EXPECT_THAT(script.err, HasSubstr("'x' is no key of a script"));
@@ -208,7 +210,7 @@ TEST_F(DemoSuite, WrongWordsAreToldPlainly) {
   EXPECT_THAT(data.err, HasSubstr("holds 1 node, and the demo has 5"));
 }
 
-TEST(OpenSuite, FindsThePageOfANodeThatIsAlive) {
+TEST(OpenSuite, PrintsWebAppUrlOfRunningNode) {
   Cluster cluster(3);
   const int leader = cluster.wait_for_leader();
   const CliRunner cli(cluster.servers());

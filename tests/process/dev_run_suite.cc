@@ -1,6 +1,6 @@
-// `./dev run` as a person uses it: a cluster, a message, a node that is killed and started again by the
-// command that is then shown, Ctrl-C, and the same data on the same ports and on others. Only in the release
-// build, which is what `./dev run` runs.
+// Tests `./dev run` as a user would use it: start a cluster, send a message, kill a node and restart it with
+// the printed command, press Ctrl-C, and run again with the same data on the same or other ports. This suite
+// exists only in the release build, because `./dev run` runs that build.
 #include <arpa/inet.h>
 #include <fmt/format.h>
 #include <gmock/gmock.h>
@@ -37,15 +37,15 @@ using ::testing::SizeIs;
 
 constexpr std::chrono::minutes kPatience{2};
 
-// Whether this process is a node of ours: the number may be another's by now, and one that has ended has no
-// command.
+// Returns whether `pid` is a running parleyd. It checks the command line, because the id may have been reused
+// and an exited process has an empty command line.
 bool is_node(const std::string& pid) {
   std::ostringstream command;
   command << std::ifstream("/proc/" + pid + "/cmdline").rdbuf();
   return command.str().contains("parleyd");
 }
 
-// One `./dev run`. What it says is kept.
+// Runs `./dev run` and captures its output in a file.
 class DevRun {
  public:
   DevRun(const TempFolder& folder, const std::string& name, const std::vector<std::string>& flags)
@@ -57,7 +57,7 @@ class DevRun {
     command.insert(command.end(), flags.begin(), flags.end());
     process_ = std::make_unique<Process>(command, log_);
   }
-  // Killed it would leave its nodes behind.
+  // Uses SIGTERM, because after SIGKILL the script's nodes would keep running.
   ~DevRun() {
     if (process_->is_running()) {
       process_->send_signal(SIGTERM);
@@ -79,14 +79,14 @@ class DevRun {
     return wait_until([&] { return said().contains(what) || !process_->is_running(); }, kPatience) &&
            said().contains(what);
   }
-  // The first group of what it said.
+  // Returns the first capture group of the first match of `pattern` in the output.
   [[nodiscard]] std::string found(const std::string& pattern) const {
     const std::string text = said();
     std::smatch match;
     EXPECT_TRUE(std::regex_search(text, match, std::regex(pattern))) << pattern;
     return match.empty() ? "" : match[1].str();
   }
-  // All that matches the first group.
+  // Returns the first capture group of every match of `pattern` in the output.
   [[nodiscard]] std::vector<std::string> all_found(const std::string& pattern) const {
     const std::string text = said();
     const std::regex expression(pattern);
@@ -100,7 +100,7 @@ class DevRun {
   [[nodiscard]] std::vector<std::string> nodes() const {
     return all_found("(node \\d+ +client .*) process \\d+");
   }
-  // As Ctrl-C does. No node that it has started is left.
+  // Sends SIGINT, as Ctrl-C does, and expects all nodes that the script started to exit.
   void interrupt() {
     const auto pids = all_found("node \\d+ +client .* process (\\d+)");
     ASSERT_THAT(pids, Not(IsEmpty()));
@@ -123,7 +123,7 @@ int number_in(const std::string& text) {
   return number;
 }
 
-// A loopback port that somebody else has.
+// Occupies a loopback port, as another program would.
 class TakenPort {
  public:
   explicit TakenPort(int port) : file_(::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0)) {
@@ -133,7 +133,7 @@ class TakenPort {
     address.sin_family = AF_INET;
     address.sin_port = htons(static_cast<std::uint16_t>(port));
     address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
-    // NOLINTNEXTLINE(cppcoreguidelines-pro-type-reinterpret-cast): the interface of sockets
+    // NOLINTNEXTLINE(cppcoreguidelines-pro-type-reinterpret-cast): the socket API requires it
     const bool is_bound = ::bind(file_, reinterpret_cast<const sockaddr*>(&address), sizeof address) == 0;
     base::ensure(is_bound && ::listen(file_, 64) == 0, "a port that was left is free");
   }
@@ -145,7 +145,7 @@ class TakenPort {
   int file_;
 };
 
-TEST(DevRunSuite, ANodeIsKilledAndStartedAgainAndAllRunAgainOnOtherPorts) {
+TEST(DevRunSuite, KilledNodeRestartsAndDataSurvivesMoveToOtherPorts) {
   const TempFolder folder;
   CliRunner alice("");
   CliRunner bob("");
@@ -176,13 +176,15 @@ TEST(DevRunSuite, ANodeIsKilledAndStartedAgainAndAllRunAgainOnOtherPorts) {
     run.interrupt();
     again.send_signal(SIGTERM);
     ASSERT_TRUE(again.wait_for_end(kPatience));
-    // What other users of the machine could read: nothing. Running nodes rename and remove files.
+    // Other users of the machine must have no access to the data. This is checked after the nodes have
+    // stopped, because running nodes rename and remove files.
     for (const auto& entry : std::filesystem::recursive_directory_iterator(folder.path() / "data")) {
       EXPECT_EQ(entry.status().permissions() & std::filesystem::perms(077), std::filesystem::perms::none)
           << entry.path();
     }
   }
-  // As by another cluster's last node that lives: it calls the others at the ports next to this one.
+  // Occupy one port, as the last surviving node of another cluster would. Such a node dials its peers on the
+  // neighbouring ports, so the script must move all nodes to another range.
   const TakenPort taken(number_in(last_client_port));
   DevRun run(folder, "second", {});
   ASSERT_TRUE(run.wait_until_said("Ctrl-C stops all nodes")) << run.said();
@@ -192,7 +194,7 @@ TEST(DevRunSuite, ANodeIsKilledAndStartedAgainAndAllRunAgainOnOtherPorts) {
   run.interrupt();
 }
 
-TEST(DevRunSuite, FiveNodesByDefaultAndAgainOnTheSamePorts) {
+TEST(DevRunSuite, StartsFiveNodesByDefaultAndReusesPorts) {
   const TempFolder folder;
   CliRunner alice("");
   CliRunner bob("");

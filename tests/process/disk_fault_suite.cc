@@ -1,5 +1,6 @@
-// J2, J3 and J19 against real processes: syncs of the log that fail or stall, power that fails, and a state
-// without room. The faults come from outside: a library in front of the C library, and a small tmpfs.
+// Tests disk faults with real processes: log syncs that fail or stall, power failures, and full or read-only
+// disks. These are scenarios J2, J3, J19, F1 and F12 of tests/scenarios.md. The faults come from a preloaded
+// library and a small tmpfs.
 #include <SQLiteCpp/SQLiteCpp.h>
 #include <fmt/format.h>
 #include <gmock/gmock.h>
@@ -24,7 +25,7 @@ using ::testing::HasSubstr;
 using ::testing::IsEmpty;
 using ::testing::Not;
 
-// Spans pages of its own in the log: a later batch does not write them again by chance.
+// Large enough to fill whole pages of the log, which a later batch cannot rewrite by chance.
 const std::string kLargeBody(16'384, 'x');
 
 std::vector<std::string> bodies(const std::vector<Acknowledged>& messages) {
@@ -45,7 +46,7 @@ class DiskFaultSuite : public ::testing::Test {
     client->set_token(ann_);
     return client;
   }
-  // Inbox of ann as this node has applied it.
+  // Returns the message bodies in ann's inbox, as `node` has applied it.
   [[nodiscard]] std::vector<std::string> stale_inbox(int node) {
     v1::ListMessagesRequest list;
     list.set_stale(true);
@@ -57,9 +58,10 @@ class DiskFaultSuite : public ::testing::Test {
     }
     return inbox;
   }
-  // Sends X while `other` is frozen and the syncs of `victim` do as told, kills `victim`, and starts it again
-  // with a disk that works: the leader then has its majority, and X is acknowledged. Then the power fails at
-  // `victim`, and the leader is gone for good.
+  // Runs scenario J2. Sends a message while one follower (`other`) is frozen and the log syncs of the second
+  // follower (`victim`) behave as `sync` says. The victim then restarts with a working disk, which gives the
+  // leader its majority, so the message is acknowledged. Finally the victim loses power and the leader is
+  // killed for good. The message must survive.
   void run_j2(LogSync sync);
 
   std::vector<NodeFaults> faults_{3};
@@ -102,11 +104,11 @@ void DiskFaultSuite::run_j2(LogSync sync) {
   }
 }
 
-TEST_F(DiskFaultSuite, J02_KilledBetweenWriteAndSyncThenThePowerFails) { run_j2(LogSync::stalls); }
+TEST_F(DiskFaultSuite, J02_WriteSurvivesKillBeforeSyncAndLaterPowerFailure) { run_j2(LogSync::stalls); }
 
-TEST_F(DiskFaultSuite, J02_ASyncThatFailedThenARestartWhoseSyncWritesNothing) { run_j2(LogSync::fails); }
+TEST_F(DiskFaultSuite, J02_WriteSurvivesFailedSyncAndLaterPowerFailure) { run_j2(LogSync::fails); }
 
-TEST_F(DiskFaultSuite, J02_TheLeadersSyncFailsAndNothingIsLost) {
+TEST_F(DiskFaultSuite, J02_FailedSyncOnLeaderLosesNothing) {
   const int leader = cluster_.wait_for_leader();
   Talk talk(cluster_, "bob", "carl");
   talk.wait_for_more(20);
@@ -126,9 +128,9 @@ TEST_F(DiskFaultSuite, J02_TheLeadersSyncFailsAndNothingIsLost) {
   }
 }
 
-// The followers commit what the leader has sent them and not yet stored; the leader does not apply it.
-// Killed, it comes back without it and takes it from them.
-TEST_F(DiskFaultSuite, J03_ALeaderAppliesNothingThatItHasNotStored) {
+// The followers commit an entry that the stalled leader has sent but not stored, so the leader must not apply
+// it. After a power failure, the old leader restarts without the entry and receives it from the others.
+TEST_F(DiskFaultSuite, J03_LeaderAppliesOnlyEntriesItHasStored) {
   const int leader = cluster_.wait_for_leader();
   sign_up_ann();
   cluster_.wait_until_applied(cluster_.ids(), send_note(*at({leader}), "ann", "before"));
@@ -153,7 +155,7 @@ TEST_F(DiskFaultSuite, J03_ALeaderAppliesNothingThatItHasNotStored) {
   }
 }
 
-// How old a stale answer of this client's node says that it is.
+// Makes a stale read and returns the age that the response reports.
 std::uint32_t stale_age_ms(client::Client& here) {
   v1::ListMessagesRequest list;
   list.set_stale(true);
@@ -165,23 +167,25 @@ std::uint32_t stale_age_ms(client::Client& here) {
   return stale.value_or(v1::ListMessagesResponse()).as_of().age_ms();
 }
 
-// A node whose state cannot be written goes on serving stale reads that say their age, and takes all else to
-// the leader. False: it could be written once more meanwhile, and nothing was shown.
+// Checks that a node which cannot write its state still answers stale reads, with their age, and forwards all
+// other calls to the leader. Returns false if the node managed to write its state meanwhile, in which case
+// the checks prove nothing.
 bool serves_while_full(const Cluster& cluster, int full, const Talk& talk) {
   const auto here = cluster.client({full});
   here->set_token(talk.recipient_token());
-  // Older than what a linearizable answer can be, however busy the machine is.
+  // Wait until the state is older than a linearizable read can be, even on a busy machine.
   EXPECT_TRUE(wait_until([&] { return stale_age_ms(*here) > 5'000; })) << "a stale answer gets older";
   const std::uint32_t age_ms = stale_age_ms(*here);
-  // It still takes writes, to the leader.
+  // The node still forwards writes to the leader.
   EXPECT_NE(send_note(*here, "ann", "through the full node"), 0U);
-  // What is acknowledged anywhere is there for who asks it, and is not old.
+  // A linearizable read through the node sees every acknowledged message, and is newer than the node's own
+  // state.
   const std::uint64_t acknowledged = talk.count();
   EXPECT_GE(inbox_of(*here).size(), acknowledged);
   const auto page = here->list_messages(v1::ListMessagesRequest());
   EXPECT_TRUE(page.has_value()) << page.error().message;
   EXPECT_LT(page.value_or(v1::ListMessagesResponse()).as_of().age_ms(), age_ms);
-  // A log-in, and what a session does that the full node's state has never heard of.
+  // Logging in works, and so does the new session, although the node's own state does not contain it.
   v1::LogInRequest log_in;
   log_in.set_name("bob");
   log_in.set_password("correct horse");
@@ -195,9 +199,9 @@ bool serves_while_full(const Cluster& cluster, int full, const Talk& talk) {
   return stale_age_ms(*here) > age_ms;
 }
 
-// The leader's state.db runs full, its log does not: another leads, nothing is lost, nothing differs, and the
-// full node comes back when there is room again.
-TEST(SmallDiskSuite, J19_TheLeadersStateIsFull) {
+// The disk of the leader's state.db fills up, but the disk of its log does not. Another node must take over,
+// no message may be lost, and the full node must catch up once it has free space again.
+TEST(SmallDiskSuite, J19_LeaderWithFullStateDiskHandsOverAndKeepsServing) {
   Cluster cluster({.nodes = 3, .start_now = false});
   std::vector<std::unique_ptr<SmallDisk>> disks;
   for (const int node : cluster.ids()) {
@@ -213,7 +217,8 @@ TEST(SmallDiskSuite, J19_TheLeadersStateIsFull) {
   EXPECT_TRUE(wait_until([&] { return cluster.wait_for_leader() != full; })) << "another one leads";
   talk.wait_for_more(50);
   EXPECT_TRUE(cluster.is_running(full));
-  // Opened anew, SQLite writes once more over what its log holds already: full for good is only what follows.
+  // After the node reopens the state, SQLite can overwrite space that its WAL already occupies, so one more
+  // write may succeed. Repeat until the state stays unwritable throughout the checks.
   bool is_shown = false;
   for (int times = 1; times <= 10 && !is_shown && !HasFailure(); ++times) {
     disk.fill();
@@ -226,7 +231,7 @@ TEST(SmallDiskSuite, J19_TheLeadersStateIsFull) {
   talk.finish();
   EXPECT_THAT(talk.complaints(), IsEmpty());
   fmt::print("the leader's state is full: longest gap {} ms\n", talk.longest_gap().count());
-  EXPECT_LT(talk.longest_gap(), std::chrono::seconds(30));  // other tests run beside it
+  EXPECT_LT(talk.longest_gap(), std::chrono::seconds(30));  // Generous, because other tests run concurrently.
   cluster.wait_until_applied(cluster.ids(), talk.acknowledged().back().id);
   for (const int node : cluster.ids()) {
     EXPECT_EQ(inbox_of(cluster, {node}, talk.recipient_token()), talk.acknowledged()) << "node " << node;
@@ -234,7 +239,7 @@ TEST(SmallDiskSuite, J19_TheLeadersStateIsFull) {
   EXPECT_THAT(cluster.log(full), Not(HasSubstr("panic")));
 }
 
-// Log and state of each node lie on one small disk.
+// Three nodes, each with its log and its state on the same small disk.
 class FullDiskSuite : public ::testing::Test {
  protected:
   FullDiskSuite() {
@@ -251,9 +256,10 @@ class FullDiskSuite : public ::testing::Test {
   int leader_ = 0;
 };
 
-// Nothing is left for the leader. It lives on, another leads, and its log has to wait for room.
-TEST_F(FullDiskSuite, F01_OneOfThreeIsFull) {
-  constexpr int kLarge = 600;  // more than the log has made room for ahead
+// The leader's disk fills up completely. The node must keep running and hand over, and its log must wait for
+// free space.
+TEST_F(FullDiskSuite, F01_NodeWithFullDiskWaitsForFreeSpaceAndCatchesUp) {
+  constexpr int kLarge = 600;  // More large messages than fit into the log's preallocated space.
   const int full = leader_;
   Talk talk(cluster_, "ann", "bob");
   talk.wait_for_more(20);
@@ -279,7 +285,7 @@ TEST_F(FullDiskSuite, F01_OneOfThreeIsFull) {
   }
 }
 
-TEST_F(FullDiskSuite, F12_ANodeOnAReadOnlyDiskSaysSoAndEnds) {
+TEST_F(FullDiskSuite, F12_NodeOnReadOnlyDiskLogsReasonAndExits) {
   Talk talk(cluster_, "ann", "bob");
   talk.wait_for_more(20);
   cluster_.stop(leader_, SIGTERM);
@@ -296,7 +302,7 @@ TEST_F(FullDiskSuite, F12_ANodeOnAReadOnlyDiskSaysSoAndEnds) {
   cluster_.wait_until_applied(cluster_.ids(), talk.acknowledged().back().id);
 }
 
-TEST_F(FullDiskSuite, F01_AllAreFullThenThereIsRoomAgain) {
+TEST_F(FullDiskSuite, F01_WritesAreRefusedWhileAllDisksAreFullAndThenResume) {
   constexpr std::uint64_t kLeft_bytes = 6UL * 1024 * 1024;
   Talk talk(cluster_, "ann", "bob");
   talk.wait_for_more(20);
@@ -304,7 +310,8 @@ TEST_F(FullDiskSuite, F01_AllAreFullThenThereIsRoomAgain) {
   for (const int node : cluster_.ids()) {
     disk(node).fill(kLeft_bytes);
   }
-  // Until each has looked at its disk, leadership goes on to the next, and news of the others comes late.
+  // Wait until some node reports all disks as full. Until each node has checked its disk, leadership keeps
+  // moving on, and reports about the other nodes arrive late.
   const auto knows_of_all = [&](int node) {
     const auto status = cluster_.status(node);
     return status && std::ranges::all_of(status->nodes(), &v1::Node::disk_full);

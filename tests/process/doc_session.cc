@@ -17,7 +17,7 @@ constexpr std::string_view kPrompt = "$ ";
 constexpr std::string_view kFence = "```";
 constexpr std::string_view kAnything = "…";
 
-// The block that begins behind `line` of the page.
+// Adds the commands of one fenced block to `page`. `line` is the line number of the opening fence.
 void read_block(const std::vector<std::string>& block, int line, DocPage& page) {
   if (!block.front().starts_with(kPrompt)) {
     page.complaints.push_back(fmt::format("line {}: a block that is run begins with \"$ \"", line + 1));
@@ -38,7 +38,7 @@ void read_block(const std::vector<std::string>& block, int line, DocPage& page) 
   }
 }
 
-// What may differ is made alike, and white space goes.
+// Removes white space, and replaces the values that vary between runs with fixed placeholders.
 std::string shape_of(const std::string& text) {
   const std::regex time(R"("\d{4}-\d\d-\d\dT[\d:.]+Z")");
   const std::regex uuid(R"("[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}")");
@@ -94,7 +94,7 @@ std::vector<std::string> run_doc_commands(const std::vector<DocCommand>& command
     }
   }
   const std::string bash = fmt::format("cd {} && bash {}", folder.string(), script.string());
-  // NOLINTNEXTLINE(bugprone-command-processor): it is a shell's session
+  // NOLINTNEXTLINE(bugprone-command-processor): the examples are shell commands
   [[maybe_unused]] const int status = std::system(bash.c_str());
   std::vector<std::string> printed;
   for (std::size_t i = 0; i < commands.size(); ++i) {
@@ -106,7 +106,8 @@ std::vector<std::string> run_doc_commands(const std::vector<DocCommand>& command
 bool is_as_documented(const std::string& documented, const std::string& printed) {
   const std::string wanted = shape_of(documented);
   const std::string got = shape_of(printed);
-  // Piece by piece between the places where anything may stand: the first at the start, the last at the end.
+  // Match the pieces between the wildcards in order. The first piece must be at the start of the output, and
+  // the last piece at its end.
   std::size_t at = 0;
   std::size_t from = 0;
   while (true) {

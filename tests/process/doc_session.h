@@ -1,5 +1,5 @@
-// DocSession: the terminal sessions of a page of the docs, read from it, and run as they stand there.
-// Owned by: a test.
+// Extracts the example terminal sessions from a Markdown page, runs their commands unchanged, and compares
+// the output with the page.
 #pragma once
 
 #include <filesystem>
@@ -11,27 +11,27 @@
 namespace parley::testing {
 
 struct DocCommand {
-  int line = 0;        // of the page
-  std::string text;    // all its lines
-  std::string output;  // what the page says comes back
+  int line = 0;        // The line number in the page.
+  std::string text;    // The command, including its continuation lines.
+  std::string output;  // The output that the page shows.
 };
 
 struct DocPage {
-  std::vector<DocCommand> commands;     // of every block in which `word` occurs, in order
-  std::vector<std::string> complaints;  // blocks that cannot be run
+  std::vector<DocCommand> commands;     // In the order of the page.
+  std::vector<std::string> complaints;  // One for each block that cannot be run.
 };
 
-// A session is a fenced block: what follows "$ " is a command, which goes on where a line ends in a
-// backslash; the lines up to the next one are its output.
+// Reads the commands of every fenced block that contains `word`. A line that starts with "$ " is a command,
+// and a trailing backslash continues it on the next line. The lines up to the next command are its output.
 [[nodiscard]] DocPage read_doc_page(const std::string& markdown, std::string_view word);
 
-// One bash runs all of them, so that variables stay; in `folder`, without input. What each printed, its
-// errors included.
+// Runs all commands in a single bash process, so that variables carry over. They run in `folder`, with no
+// input. Returns each command's combined stdout and stderr.
 [[nodiscard]] std::vector<std::string> run_doc_commands(const std::vector<DocCommand>& commands,
                                                         const std::filesystem::path& folder);
 
-// White space does not matter, nor which figures, UUID or time a string of JSON consists of, nor an age. "…"
-// stands for anything.
+// Returns whether `printed` matches `documented`. White space is ignored. So are the values of "ageMs" and of
+// JSON strings that hold a number, a UUID or a timestamp. "…" in `documented` matches any text.
 [[nodiscard]] bool is_as_documented(const std::string& documented, const std::string& printed);
 
 }  // namespace parley::testing

@@ -1,5 +1,5 @@
-// The examples of the docs with curl, run as they stand there against a real cluster: what comes back is what
-// the page says. A page that has rotted fails.
+// Runs the curl examples of the docs against a real cluster, and checks that their output matches the docs.
+// An outdated example fails the test.
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 #include <gmock/gmock.h>
@@ -26,14 +26,14 @@ namespace fs = std::filesystem;
 using ::testing::IsEmpty;
 using ::testing::SizeIs;
 
-constexpr int kFirstHttpPort = 8080;  // of the pages
+constexpr int kFirstHttpPort = 8080;  // Node 1's HTTP port in the docs.
 
 std::vector<fs::path> pages() {
   const char* const source = std::getenv("PARLEY_SOURCE_DIR");  // NOLINT(concurrency-mt-unsafe): one thread
   base::ensure(source != nullptr, "ctest names the source folder");
   std::vector<fs::path> pages = {fs::path(source) / "README.md", fs::path(source) / "CONTRIBUTING.md"};
   for (const auto& entry : fs::directory_iterator(fs::path(source) / "docs")) {
-    // That page's commands need machines of their own: tests/operating/manual_soak.py.
+    // The commands in operating.md need separate machines. tests/operating/manual_soak.py runs them.
     if (entry.path().extension() == ".md" && entry.path().stem() != "operating") {
       pages.push_back(entry.path());
     }
@@ -47,7 +47,7 @@ std::string text_of(const fs::path& path) {
   return text.str();
 }
 
-// The pages name the ports of `./dev run`.
+// Replaces the HTTP ports that the docs use (those of `./dev run`) with the ports of `cluster`.
 std::string with_ports_of(const Cluster& cluster, std::string text) {
   for (const int node : cluster.ids()) {
     const std::string documented = fmt::format("localhost:{}", kFirstHttpPort + node - 1);
@@ -59,7 +59,7 @@ std::string with_ports_of(const Cluster& cluster, std::string text) {
   return text;
 }
 
-// Runs a page's commands against a new cluster; what came back that the page does not say.
+// Runs a page's commands against a new cluster, and describes each output that differs from the page.
 std::vector<std::string> differences_from(const fs::path& path, std::vector<DocCommand> commands) {
   Cluster cluster(3);
   cluster.wait_for_leader();
@@ -80,9 +80,9 @@ std::vector<std::string> differences_from(const fs::path& path, std::vector<DocC
   return differences;
 }
 
-// The pages show a cluster that is well. On a busy machine an election may fall on an example, which is then
-// answered otherwise, and rightly: so a page has more than one try.
-TEST(DocsSuite, EveryExampleWithCurlDoesWhatItsPageSays) {
+// The docs show the responses of a healthy cluster. On a busy machine, an election during an example can
+// legitimately change its response, so each page gets several tries.
+TEST(DocsSuite, EveryCurlExamplePrintsDocumentedOutput) {
   constexpr int kTries = 3;
   std::ptrdiff_t examples = 0;
   for (const fs::path& path : pages()) {
@@ -103,7 +103,7 @@ TEST(DocsSuite, EveryExampleWithCurlDoesWhatItsPageSays) {
   EXPECT_GT(examples, 9) << "of the pages' examples most are gone";
 }
 
-TEST(DocsSuite, SessionsAreReadFromTheirPage) {
+TEST(DocsSuite, ParsesCommandsAndOutputFromMarkdown) {
   const DocPage page = read_doc_page(
       "text with curl\n"
       "```\n$ curl one \\\n     two\nout\n\nput\n$ A=1\n```\n"
@@ -119,7 +119,7 @@ TEST(DocsSuite, SessionsAreReadFromTheirPage) {
   EXPECT_THAT(page.complaints, ::testing::ElementsAre(::testing::StartsWith("line 14:")));
 }
 
-TEST(DocsSuite, WhatIsPrintedHasTheShapeThatThePageSays) {
+TEST(DocsSuite, OutputComparisonIgnoresOnlyVariableParts) {
   EXPECT_TRUE(is_as_documented("", ""));
   EXPECT_TRUE(is_as_documented(R"({"id":"7", "at":"2026-11-26T10:00:00.5Z",
                                    "asOf":{"ageMs":3}})",

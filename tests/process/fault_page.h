@@ -1,6 +1,8 @@
-// FaultPage: what a test tells the library that stands between a node and its system calls
-// (fault_preload.cc), by a file that both have mapped. It changes while the node runs, and outlives it. Owned
-// by: the test (NodeFaults). Any thread of either process.
+// FaultPage is the shared memory through which a test (NodeFaults) controls the library that is preloaded
+// into a node (fault_preload.cc). Both processes map the same file, so the settings can change while the node
+// runs, and survive its restart.
+//
+// Any thread of either process may access the fields.
 #pragma once
 
 #include <atomic>
@@ -8,23 +10,25 @@
 
 namespace parley::testing {
 
-// What becomes of an fdatasync of a file of the log.
+// How an fdatasync() of a log file behaves.
 enum class LogSync : std::uint32_t {
   works = 0,
-  fails = 1,   // EIO, as Linux does it: what was written is then held for clean, and is on no disk
-  stalls = 2,  // until this changes
+  // Returns EIO. As in Linux, the written pages then count as clean although they never reached the disk.
+  fails = 1,
+  stalls = 2,  // Blocks until the test sets another value.
 };
 
 struct FaultPage {
-  std::atomic<std::int64_t> wall_offset_ms;  // the node's wall clock is ahead by this
+  std::atomic<std::int64_t> wall_offset_ms;  // Added to the node's wall clock.
   std::atomic<LogSync> log_sync;
-  std::atomic<std::uint32_t> is_stalled;  // a sync waits, since `log_sync` was set
+  std::atomic<std::uint32_t> is_stalled;  // Nonzero if a sync has blocked since `log_sync` was last set.
 };
 
 static_assert(std::atomic<std::int64_t>::is_always_lock_free && std::atomic<LogSync>::is_always_lock_free);
 
 inline constexpr const char* kFaultPageVariable = "PARLEY_TEST_FAULT_PAGE";
-// A folder: what the disk still holds of each page of the log that was written and not yet synced.
+// This variable names a folder that holds the previous content of each log page that was written but not yet
+// synced.
 inline constexpr const char* kUnsyncedVariable = "PARLEY_TEST_UNSYNCED";
 inline constexpr std::uint64_t kFaultPageSize_bytes = 4096;
 

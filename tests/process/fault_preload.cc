@@ -1,10 +1,11 @@
-// A library that is loaded in front of the C library of one node: it shifts the node's wall clock, and makes
-// syncs of its log fail or stall. It also keeps what a power failure would bring back: for each page of a log
-// file that was written and not yet synced, its bytes before. See fault_page.h.
+// An LD_PRELOAD library that injects faults into one node, controlled through fault_page.h. It shifts the
+// node's wall clock and makes syncs of its log fail or stall. To let a test simulate a power failure, it also
+// saves the previous content of each log page that was written but not yet synced.
 //
-// The wall clock is not just what clock_gettime tells: gRPC waits on the wall clock (abseil's futex with
-// FUTEX_CLOCK_REALTIME), and the kernel knows nothing of the shift. Such waits are shifted too, and end early
-// now and then, as waits may, so that a jump is seen by who waits already, as the kernel would do it.
+// Shifting clock_gettime() is not enough. gRPC waits for deadlines on the wall clock (through Abseil's futex
+// with FUTEX_CLOCK_REALTIME), and the kernel is unaware of the shift. So the library also shifts those
+// deadlines. It splits each such wait into short slices that end as spurious wake-ups, so that a thread which
+// is already waiting notices a clock jump, as it would with a real one.
 #include <dlfcn.h>
 #include <fcntl.h>
 #include <linux/futex.h>
@@ -38,17 +39,18 @@ constexpr std::int64_t kNsPerMs = 1'000'000;
 constexpr std::int64_t kNsPerSecond = 1'000'000'000;
 constexpr std::int64_t kSlice_ns = 50 * kNsPerMs;
 
+// Returns the original function that this library overrides under `name`.
 template <class Function>
 Function* next(const char* name) {
   return reinterpret_cast<Function*>(::dlsym(RTLD_NEXT, name));
 }
 
-// Of the kernel itself, without dlsym, which allocates: a sanitizer's allocator asks for the time while it
-// holds its own lock, from the first allocation of the process on.
+// Reads the unshifted clock with a direct system call. This avoids dlsym(), which allocates: a sanitizer's
+// allocator reads the time while it holds its own lock, starting with the process's first allocation.
 int kernel_clock_gettime(clockid_t clock, timespec* time) {
 #ifdef __x86_64__
   long code = SYS_clock_gettime;
-  asm volatile("syscall"  // NOLINT(hicpp-no-assembler): syscall() is shifted below
+  asm volatile("syscall"  // NOLINT(hicpp-no-assembler): this library overrides syscall()
                : "+a"(code)
                : "D"(clock), "S"(time)
                : "rcx", "r11", "memory");
@@ -74,7 +76,7 @@ FaultPage* map_page() {
   return memory == MAP_FAILED ? nullptr : static_cast<FaultPage*>(memory);
 }
 
-// Nothing: the program was started without faults.
+// Returns null if the program was started without a FaultControl file.
 FaultPage* page() {
   static FaultPage* const mapped = map_page();
   return mapped;
@@ -90,7 +92,8 @@ std::int64_t kernel_wall_ns() {
   return to_ns(now);
 }
 
-// The kernel's time at which a wait until `until`, of the node's clock, is looked at again.
+// One slice of a wait for a deadline on the node's shifted clock. `until` is the end of the slice on the
+// kernel's clock, and `is_last` is set if the real deadline is reached then.
 struct Slice {
   timespec until;
   bool is_last;
@@ -101,9 +104,9 @@ Slice slice_of(const timespec& until) {
   return {.until = to_timespec(std::min(wanted_ns, longest_ns)), .is_last = wanted_ns <= longest_ns};
 }
 
-// ---- the log's files ----
+// ---- Log files ----
 
-// Whether it is one, by the folder that it is in.
+// Returns whether the descriptor refers to a file in a folder named "log".
 bool is_log_file(int file) {
   std::array<char, PATH_MAX> path{};
   const std::string link = "/proc/self/fd/" + std::to_string(file);
@@ -111,9 +114,14 @@ bool is_log_file(int file) {
   return size > 0 && std::string_view(path.data(), static_cast<std::size_t>(size)).contains("/log/");
 }
 
+// Tracks the unsynced pages of one log file. The on-disk content of each such page is saved in a file named
+// INODE-PAGE with one of these extensions:
+//   .dirty       The next successful sync makes the page durable.
+//   .clean       A sync has failed. Later syncs skip the page unless it is written again.
+//   .unfinished  The copy is incomplete.
 struct Unsynced {
   std::string folder;
-  std::string prefix;  // of the file's pages; the number of the page follows
+  std::string prefix;  // "INODE-". The page number follows it.
 
   [[nodiscard]] static Unsynced of(int file) {
     const char* const folder = std::getenv(parley::testing::kUnsyncedVariable);
@@ -128,8 +136,8 @@ struct Unsynced {
     return folder + "/" + prefix + std::to_string(number) + kind;
   }
 
-  // Before a write: the page as the disk has it, unless that is kept already. "dirty": the next sync writes
-  // it.
+  // Called before a page is written. Saves the page's on-disk content unless it is already saved, and marks
+  // the page dirty.
   void keep(int file, std::uint64_t number) const {
     const std::string dirty = path(number, ".dirty");
     if (::rename(path(number, ".clean").c_str(), dirty.c_str()) == 0 || ::access(dirty.c_str(), F_OK) == 0) {
@@ -138,9 +146,9 @@ struct Unsynced {
     alignas(kFaultPageSize_bytes) std::array<char, kFaultPageSize_bytes> bytes{};
     const auto at = static_cast<off_t>(number * kFaultPageSize_bytes);
     if (::pread(file, bytes.data(), bytes.size(), at) != static_cast<ssize_t>(bytes.size())) {
-      return;  // the file grows: it is still being made
+      return;  // The page is past the end of a file that is still being created.
     }
-    // Whole or not at all: the node may be killed in the middle of this.
+    // Write the copy under a temporary name, because the node may be killed in the middle of this.
     const std::string unfinished = path(number, ".unfinished");
     const int copy = ::open(unfinished.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
     if (::write(copy, bytes.data(), bytes.size()) == static_cast<ssize_t>(bytes.size())) {
@@ -149,13 +157,14 @@ struct Unsynced {
     ::close(copy);
   }
 
-  // It is on the disk, whatever was written there before.
+  // Discards the saved content of a page that has become durable.
   void forget(std::uint64_t number) const {
     ::unlink(path(number, ".dirty").c_str());
     ::unlink(path(number, ".clean").c_str());
   }
 
-  // After a sync: what it wrote is on the disk. One that failed has written nothing, and calls it clean.
+  // Called after a sync. A successful sync makes the dirty pages durable. A failed sync writes nothing, but
+  // marks the pages clean, as Linux does.
   void synced(bool worked) const {
     for (const auto& entry : std::filesystem::directory_iterator(folder)) {
       const std::string name = entry.path().filename().string();
@@ -172,7 +181,7 @@ struct Unsynced {
   }
 };
 
-// False: the disk fails.
+// Blocks while syncs are set to stall. Returns false if they are set to fail.
 bool wait_for_disk() {
   while (page()->log_sync == LogSync::stalls) {
     page()->is_stalled = 1;
@@ -182,7 +191,7 @@ bool wait_for_disk() {
   return page()->log_sync != LogSync::fails;
 }
 
-// What is written to the log past the kernel's cache is on the disk when the call returns.
+// Returns whether the file was opened with O_DSYNC, so that a write is durable when it returns.
 bool is_synced_write(int file) {
   return (::fcntl(file, F_GETFL) & O_DSYNC) != 0;  // NOLINT(cppcoreguidelines-pro-type-vararg)
 }
@@ -216,8 +225,8 @@ ssize_t write_at(int file, const void* bytes, std::size_t size, off_t offset) {
 
 }  // namespace
 
-// ---- what stands in front of the C library's ----
-// NOLINTBEGIN(cert-dcl37-c,cert-dcl51-cpp,bugprone-reserved-identifier): its names
+// ---- Overrides of C library functions ----
+// NOLINTBEGIN(cert-dcl37-c,cert-dcl51-cpp,bugprone-reserved-identifier): the C library's names
 extern "C" {
 
 int clock_gettime(clockid_t clock, timespec* time) {
@@ -255,7 +264,7 @@ int pthread_cond_clockwait(pthread_cond_t* condition, pthread_mutex_t* mutex, cl
 }
 
 int pthread_cond_timedwait(pthread_cond_t* condition, pthread_mutex_t* mutex, const timespec* until) {
-  constexpr unsigned kIsMonotonic = 2;  // glibc: the clock that the condition was made for
+  constexpr unsigned kIsMonotonic = 2;  // glibc's flag for a condition variable on CLOCK_MONOTONIC.
   const bool is_monotonic = (condition->__data.__wrefs & kIsMonotonic) != 0;
   return pthread_cond_clockwait(condition, mutex, is_monotonic ? CLOCK_MONOTONIC : CLOCK_REALTIME, until);
 }

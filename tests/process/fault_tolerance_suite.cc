@@ -1,5 +1,6 @@
-// Any two of five nodes are killed, frozen or stopped, come back and go again while dependent requests go on;
-// all five are restarted one after the other; and what is left when three are dead.
+// Tests a cluster of five under node failures while clients send messages. Any two nodes are killed, frozen
+// or stopped, repeatedly; all nodes are restarted one by one; and three nodes fail, which leaves only stale
+// reads.
 #include <fmt/format.h>
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -52,7 +53,7 @@ std::vector<int> leader_first(const Cluster& cluster, int leader) {
   return nodes;
 }
 
-// Each two of these, those of the first one first.
+// Returns all pairs of `nodes`, starting with the pairs that contain the first node.
 std::vector<std::pair<int, int>> pairs_of(const std::vector<int>& nodes) {
   std::vector<std::pair<int, int>> pairs;
   for (std::size_t first = 0; first < nodes.size(); ++first) {
@@ -72,7 +73,8 @@ std::uint64_t term_of(Cluster& cluster) {
   return term;
 }
 
-// Nothing that was acknowledged is missing, nothing is there twice, and every node tells the same order.
+// Stops the workload and checks that every node has each acknowledged message exactly once, in the same
+// order.
 void check(Cluster& cluster, Talk& talk) {
   talk.finish();
   cluster.wait_for_leader();
@@ -86,7 +88,8 @@ void check(Cluster& cluster, Talk& talk) {
   EXPECT_LT(talk.longest_gap(), kMostGap);
 }
 
-// Whoever has come back knows what was acknowledged meanwhile, a leader of before too.
+// Checks that a read at each returned node sees all acknowledged messages, even if that node was the leader
+// before.
 void expect_up_to_date(const Cluster& cluster, std::pair<int, int> pair, const Talk& talk) {
   for (const int node : {pair.first, pair.second}) {
     const std::uint64_t acknowledged = talk.count();
@@ -94,8 +97,9 @@ void expect_up_to_date(const Cluster& cluster, std::pair<int, int> pair, const T
   }
 }
 
-// A frozen node costs each client that asks it a whole attempt. With forty of them these are cut short, and
-// the node is left alone for longer; how long people wait is measured where fewer are frozen.
+// A request to a frozen node blocks the client for a whole attempt timeout. The SIGSTOP test freezes nodes
+// forty times, so its clients use a shorter timeout and skip an unresponsive node for longer. The test with
+// fewer freezes measures the wait with the default settings.
 std::unique_ptr<client::Client> client_for(const Cluster& cluster, int signal) {
   client::ClientOptions options = cluster.client_options();
   if (signal == SIGSTOP) {
@@ -107,13 +111,13 @@ std::unique_ptr<client::Client> client_for(const Cluster& cluster, int signal) {
 
 class EveryPairOfFive : public ::testing::TestWithParam<int> {};
 
-TEST_P(EveryPairOfFive, GoesComesBackAndGoesAgain) {
+TEST_P(EveryPairOfFive, FailsAndRecoversTwiceWithoutLosingMessages) {
   const int signal = GetParam();
   Cluster cluster(5);
   const std::uint64_t term = term_of(cluster);
   Talk talk(client_for(cluster, signal), client_for(cluster, signal), "ann", "bob");
   talk.wait_for_more(10);
-  // The leader is one of the first to go.
+  // The first pair includes the leader.
   for (const auto& pair : pairs_of(leader_first(cluster, cluster.wait_for_leader()))) {
     SCOPED_TRACE(fmt::format("nodes {} and {}", pair.first, pair.second));
     for (const bool is_first_time : {true, false}) {
@@ -121,7 +125,7 @@ TEST_P(EveryPairOfFive, GoesComesBackAndGoesAgain) {
       talk.wait_for_more(10);
       come_back_both(cluster, pair, signal);
       talk.wait_for_more(10);
-      // After the second time the next pair goes at once, whether or not this one has caught up.
+      // After the second failure, the next pair fails at once, whether or not this pair has caught up.
       if (is_first_time) {
         expect_up_to_date(cluster, pair, talk);
       }
@@ -137,7 +141,7 @@ std::string name_of(const ::testing::TestParamInfo<int>& signal) {
 
 INSTANTIATE_TEST_SUITE_P(Long, EveryPairOfFive, ::testing::Values(SIGKILL, SIGSTOP, SIGTERM), name_of);
 
-TEST(FaultToleranceSuite, TheLeaderAndOneMoreAreKilledAgainAndAgain) {
+TEST(FaultToleranceSuite, SurvivesRepeatedKillsOfLeaderAndFollower) {
   Cluster cluster(5);
   Talk talk(cluster, "ann", "bob");
   for (int round = 0; round < 5; ++round) {
@@ -151,7 +155,7 @@ TEST(FaultToleranceSuite, TheLeaderAndOneMoreAreKilledAgainAndAgain) {
   check(cluster, talk);
 }
 
-TEST(LongFaultToleranceSuite, TwoFrozenNodesAreSurvivedAndComeBack) {
+TEST(LongFaultToleranceSuite, SurvivesFreezeOfLeaderAndFollower) {
   Cluster cluster(5);
   Talk talk(cluster, "ann", "bob");
   for (int round = 0; round < 2; ++round) {
@@ -165,9 +169,8 @@ TEST(LongFaultToleranceSuite, TwoFrozenNodesAreSurvivedAndComeBack) {
   check(cluster, talk);
 }
 
-// As for a new version of the program: each node is stopped and started, then the next one, while people
-// talk.
-TEST(FaultToleranceSuite, ARollingRestartWhilePeopleTalkLosesNothing) {
+// Restarts the nodes one after another, as an upgrade does, while clients send messages.
+TEST(FaultToleranceSuite, RollingRestartUnderLoadLosesNothing) {
   constexpr int kTalks = 6;
   Cluster cluster(5);
   const int leader = cluster.wait_for_leader();
@@ -185,7 +188,7 @@ TEST(FaultToleranceSuite, ARollingRestartWhilePeopleTalkLosesNothing) {
   for (const int node : leader_first(cluster, leader)) {
     SCOPED_TRACE(fmt::format("node {}", node));
     const auto began = steady_clock::now();
-    cluster.stop(node, SIGTERM);  // which has to end it, with exit code 0
+    cluster.stop(node, SIGTERM);  // Also expects exit code 0.
     longest_stop =
         std::max(longest_stop, std::chrono::duration_cast<milliseconds>(steady_clock::now() - began));
     wait_for_all();
@@ -199,7 +202,8 @@ TEST(FaultToleranceSuite, ARollingRestartWhilePeopleTalkLosesNothing) {
   fmt::print("a node took {} ms to stop at most\n", longest_stop.count());
 }
 
-// One attempt, which the client itself neither gives up nor makes again: what is told is the node's own word.
+// Expects the node to refuse a write with NO_LEADER. The client makes one attempt with long timeouts, so the
+// error comes from the node and not from the client library.
 void expect_refusal_of_a_write(const Cluster& cluster, int node, const std::string& bob) {
   auto options = cluster.client_options({node});
   options.token = bob;
@@ -218,11 +222,12 @@ void expect_refusal_of_a_write(const Cluster& cluster, int node, const std::stri
              }});
   ASSERT_TRUE(std::holds_alternative<client::Refused>(outcome));
   EXPECT_EQ(std::get<client::Refused>(outcome).error.reason, "NO_LEADER");
-  // It does not wait for as long as the call may take, a minute.
+  // The node must refuse the write well before the call's one-minute deadline.
   EXPECT_LT(steady_clock::now() - began, std::chrono::seconds(45));
 }
 
-// Whoever lives without a majority refuses writes, and answers stale reads that say how old they are.
+// Expects a node without a majority to refuse writes and linearizable reads, but to answer stale reads with
+// their age.
 void expect_stale_reads_only(const Cluster& cluster, int node, const std::string& bob) {
   SCOPED_TRACE(fmt::format("node {}", node));
   expect_refusal_of_a_write(cluster, node, bob);
@@ -244,7 +249,8 @@ void expect_stale_reads_only(const Cluster& cluster, int node, const std::string
   })) << "a stale answer gets older";
 }
 
-// Writes and linearizable reads, through each of these nodes; and what was refused has not happened.
+// Expects writes and linearizable reads to work through each of `nodes`, and the refused writes to have had
+// no effect.
 void expect_all_is_back(const Cluster& cluster, const std::vector<int>& nodes, const std::string& bob) {
   std::vector<std::string> sent = {"before"};
   for (const int node : nodes) {
@@ -264,7 +270,7 @@ void expect_all_is_back(const Cluster& cluster, const std::vector<int>& nodes, c
 
 class ThreeOfFiveDead : public ::testing::TestWithParam<bool> {};
 
-TEST_P(ThreeOfFiveDead, WritesAreRefusedStaleReadsWorkAndAllIsBackWithOneMore) {
+TEST_P(ThreeOfFiveDead, ServesOnlyStaleReadsUntilThirdNodeReturns) {
   const bool with_leader = GetParam();
   Cluster cluster(5);
   const auto everywhere = cluster.client();
@@ -283,7 +289,8 @@ TEST_P(ThreeOfFiveDead, WritesAreRefusedStaleReadsWorkAndAllIsBackWithOneMore) {
   cluster.stop(dead, SIGKILL);
   std::vector<int> living = cluster.ids();
   std::erase_if(living, [&](int node) { return std::ranges::find(dead, node) != dead.end(); });
-  // None of them sends a write to one that still takes itself for the leader.
+  // Wait until all survivors report that they cannot write, so that none forwards a write to a node that
+  // still considers itself the leader.
   ASSERT_TRUE(wait_until([&] {
     return std::ranges::all_of(living, [&](int node) {
       const auto status = cluster.status(node);

@@ -27,7 +27,7 @@ sockaddr_in to_sockaddr(const base::Address& from) {
   return address;
 }
 
-// This thread alone.
+// Moves only the calling thread into the network namespace.
 void enter_namespace(const std::string& name) {
   const int file = ::open(("/run/netns/" + name).c_str(), O_RDONLY | O_CLOEXEC);
   base::ensure(file >= 0 && ::setns(file, CLONE_NEWNET) == 0, "a network namespace can be entered");
@@ -36,7 +36,8 @@ void enter_namespace(const std::string& name) {
 
 const sockaddr* generic(const sockaddr_in& address) { return reinterpret_cast<const sockaddr*>(&address); }
 
-// What a client of HTTP/2 says before its first request is shorter: preface, settings, acknowledgements.
+// An HTTP/2 client sends fewer bytes than this (preface, settings and acknowledgements) before its first
+// request.
 constexpr std::size_t kGreeting_bytes = 256;
 
 struct Pair {
@@ -45,7 +46,8 @@ struct Pair {
   std::size_t from_client_bytes = 0;
 };
 
-// False: one side is closed.
+// Reads once from `from` and, unless `drop` is set, writes the bytes to `to`. Returns false if either socket
+// is closed.
 bool pass(int from, int to, bool drop, std::size_t* counted_bytes = nullptr) {
   std::array<char, 65536> buffer{};
   const ssize_t got = ::recv(from, buffer.data(), buffer.size(), 0);
@@ -74,7 +76,8 @@ FaultyProxy::FaultyProxy(ProxyRoute route) : route_(std::move(route)), address_(
   address_.port = port_;
 }
 
-// A socket belongs to the namespace of the thread that made it.
+// Runs on the proxy's thread, because a socket belongs to the network namespace of the thread that creates
+// it.
 std::uint16_t FaultyProxy::listen() {
   if (!route_.network_namespace.empty()) {
     enter_namespace(route_.network_namespace);

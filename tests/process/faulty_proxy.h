@@ -1,5 +1,5 @@
-// FaultyProxy: a port on loopback whose connections go to a node, and whose replies can be dropped on the
-// way. Owned by: a test. It has a thread of its own.
+// FaultyProxy is a TCP proxy in front of a node that can drop the node's replies. It forwards bytes on a
+// thread of its own, and its methods are thread-safe.
 #pragma once
 
 #include <atomic>
@@ -11,11 +11,11 @@ namespace parley::testing {
 
 struct ProxyRoute {
   base::Address target;
-  base::Address listen{"127.0.0.1", 0};  // port 0: one that is free
-  std::string network_namespace;         // of `ip netns`; empty: the test's own
+  base::Address listen{"127.0.0.1", 0};  // Port 0 picks a free port.
+  std::string network_namespace;         // An `ip netns` name. Empty for the test's own namespace.
 };
 
-// Addresses are of IPv4, in figures.
+// All addresses must be numeric IPv4 addresses.
 class FaultyProxy {
  public:
   explicit FaultyProxy(ProxyRoute route);
@@ -25,10 +25,11 @@ class FaultyProxy {
   FaultyProxy& operator=(const FaultyProxy&) = delete;
 
   [[nodiscard]] base::Address address() const { return address_; }
-  // From now on requests go through and replies do not. New connections work again after `pass_replies`.
+  // Forwards requests but drops all bytes from the node, until pass_replies() is called. New connections
+  // cannot complete their handshake meanwhile.
   void drop_replies() { dropping_ = true; }
-  // As above, but a new connection is still made: what the node says before it has been sent a request goes
-  // through.
+  // Like drop_replies(), but lets new connections complete their handshake. The node's bytes are dropped only
+  // after the client has sent a request on that connection.
   void drop_data_replies() { dropping_data_ = true; }
   void pass_replies() {
     dropping_ = false;
@@ -42,7 +43,7 @@ class FaultyProxy {
   const ProxyRoute route_;
   base::Address address_;
   int listener_ = -1;
-  std::atomic<std::uint16_t> port_ = 0;  // 0: it does not listen yet
+  std::atomic<std::uint16_t> port_ = 0;  // Zero until the proxy is listening.
   std::atomic<bool> dropping_ = false;
   std::atomic<bool> dropping_data_ = false;
   std::jthread thread_;

@@ -1,5 +1,5 @@
-// Nodes whose stderr nobody reads: one full pipe for all of them, as behind a terminal that is stopped or a
-// collector that hangs. They do all they should, and end when they are told to.
+// Tests nodes whose stderr is closed or is a full pipe, as with a paused terminal or a hung log collector.
+// The nodes must keep working and must exit on SIGTERM.
 #include <fcntl.h>
 #include <fmt/format.h>
 #include <gmock/gmock.h>
@@ -24,7 +24,8 @@ namespace {
 
 using ::testing::IsEmpty;
 
-// Open for both: it stays what it is, whoever else comes and goes.
+// A FIFO that the test holds open for both reading and writing, so that it keeps its content while nodes open
+// and close it.
 class NamedPipe {
  public:
   NamedPipe() {
@@ -47,7 +48,7 @@ class NamedPipe {
   }
   [[nodiscard]] bool is_full() const { return ::write(file_, ".", 1) < 0; }
 
-  // What can be read now.
+  // Reads all bytes that are available now, without blocking.
   [[nodiscard]] std::string read() const {
     std::string text;
     std::array<char, 4096> part{};
@@ -63,7 +64,7 @@ class NamedPipe {
   int file_ = -1;
 };
 
-// Runs what follows with these redirections.
+// Returns a command prefix that runs the rest of the command with these shell redirections.
 std::vector<std::string> redirected(const std::string& redirections) {
   return {"/bin/sh", "-c", "exec \"$@\" " + redirections, "sh"};
 }
@@ -80,7 +81,7 @@ std::vector<std::string> stale_bodies(client::Client& client) {
   return bodies;
 }
 
-TEST(LogSinkSuite, OneFullPipeForAllNodesHoldsUpNothing) {
+TEST(LogSinkSuite, FullStderrPipeDoesNotBlockNodes) {
   const NamedPipe pipe;
   pipe.fill();
   Cluster cluster(
@@ -93,9 +94,9 @@ TEST(LogSinkSuite, OneFullPipeForAllNodesHoldsUpNothing) {
   cluster.wait_until_applied(cluster.ids(), position);
 
   Talk talk(cluster, "bob", "carl");
-  cluster.stop(first_leader, SIGTERM);  // within 30 s, with exit code 0
+  cluster.stop(first_leader, SIGTERM);  // Also expects exit code 0 within 30 s.
   const int leader = cluster.wait_for_leader();
-  talk.wait_for_more(20);  // with a majority whose stderr is full
+  talk.wait_for_more(20);  // The remaining nodes commit writes although their stderr is full.
   talk.finish();
   EXPECT_THAT(talk.complaints(), IsEmpty());
   const auto follower = cluster.client({cluster.any_follower(leader)});
@@ -106,7 +107,7 @@ TEST(LogSinkSuite, OneFullPipeForAllNodesHoldsUpNothing) {
   cluster.stop_all(SIGTERM);
 }
 
-TEST(LogSinkSuite, WhatWaitedComesOutOnceSomebodyReads) {
+TEST(LogSinkSuite, QueuedLogLinesAreWrittenOncePipeIsRead) {
   const NamedPipe pipe;
   pipe.fill();
   Cluster cluster(
@@ -126,8 +127,9 @@ TEST(LogSinkSuite, WhatWaitedComesOutOnceSomebodyReads) {
   EXPECT_FALSE(text.contains("lost: nobody took")) << text;
 }
 
-// What is logged would go to whatever got the number: a connection, or the log on the disk.
-TEST(LogSinkSuite, AClosedStderrIsNoOtherFile) {
+// If the node left descriptor 2 closed, the next socket or WAL file would get that number and receive the log
+// lines.
+TEST(LogSinkSuite, ClosedStandardStreamsAreReopenedAsDevNull) {
   const TempFolder folder;
   const std::filesystem::path pid_file = folder.path() / "pid";
   Cluster cluster({.nodes = 1, .wrapper = [&pid_file](int) {

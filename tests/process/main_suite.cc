@@ -1,5 +1,5 @@
-// The cases of the chat against five real nodes, each through the leader and through a node that is not the
-// leader, over gRPC and over Connect as JSON and as protobuf.
+// Runs the API test cases against five real nodes. Each case runs through the leader and through a follower,
+// over gRPC, Connect with JSON, and Connect with protobuf.
 #include <gtest/gtest.h>
 
 #include <csignal>
@@ -16,8 +16,8 @@ namespace {
 enum class Through : bool { leader, follower };
 
 struct Way {
-  std::string name;    // of the transport
-  std::string prefix;  // of the accounts, which all ways have in one cluster
+  std::string name;
+  std::string prefix;  // Starts the account names, because all dialects share one cluster.
   ApiFactory api;
 };
 
@@ -30,7 +30,8 @@ class MainSuite : public ::testing::TestWithParam<std::tuple<Way, Through>> {
   static void SetUpTestSuite() { cluster() = std::make_shared<Cluster>(5); }
   static void TearDownTestSuite() { cluster().reset(); }
 
-  // The leader may change under way: then a case ran through another node than it says, which harms nothing.
+  // Runs the case called `name`. If the leader changes meanwhile, the case runs through a node with another
+  // role than the test's name says, which is harmless.
   void run(const std::string& name) {
     const int leader = cluster()->wait_for_leader();
     const auto& [way, through] = GetParam();
@@ -69,8 +70,8 @@ PARLEY_MAIN_CASE(Delete)
 PARLEY_MAIN_CASE(Team)
 #undef PARLEY_MAIN_CASE
 
-// No case is forgotten above.
-TEST(MainCases, AreThirteen) { EXPECT_EQ(all_cases(World{}, "x").size(), 13U); }
+// Fails if a case is added without being listed above.
+TEST(MainCases, ListsAllThirteenCases) { EXPECT_EQ(all_cases(World{}, "x").size(), 13U); }
 
 std::string name_of(const ::testing::TestParamInfo<MainSuite::ParamType>& way) {
   return std::get<0>(way.param).name +
@@ -81,7 +82,7 @@ const Way kGrpc{"Grpc", "m", grpc_api};
 const Way kConnectJson{"ConnectJson", "j", connect_json_api};
 const Way kConnectProto{"ConnectProto", "p", connect_proto_api};
 
-// Each transport once, and each kind of node; the other half of the product is long.
+// The default run covers each dialect and each role at least once. The remaining combinations are long tests.
 INSTANTIATE_TEST_SUITE_P(Api, MainSuite,
                          ::testing::Values(std::tuple(kGrpc, Through::leader),
                                            std::tuple(kConnectJson, Through::follower),

@@ -11,10 +11,10 @@
 namespace parley::testing {
 namespace {
 
-// It takes some seconds.
+// An admin operation normally succeeds within a few seconds.
 constexpr std::chrono::minutes kSoon{1};
 
-constexpr int kUnknownOutcome = 4;  // of `parley`: it may have happened
+constexpr int kUnknownOutcome = 4;  // The CLI's exit code when an operation may or may not have taken effect.
 
 std::set<int> voters(Cluster& cluster, int node, bool are_well) {
   std::set<int> voters;

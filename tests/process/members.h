@@ -1,5 +1,5 @@
-// What an operator does to a cluster's members, and how one sees that it has worked. Owned by: nobody,
-// functions. The test's main thread: they start nodes.
+// Helpers that change a cluster's membership as an operator would, and check the result. Call them only on
+// the test's main thread, because they start nodes.
 #pragma once
 
 #include <chrono>
@@ -11,18 +11,20 @@
 
 namespace parley::testing {
 
-// As this node knows the cluster: who votes, and is well. Of itself it knows in which life it is a member.
+// Returns the ids of the healthy voters in `node`'s status. The node lists itself only if its current
+// incarnation is the voter.
 [[nodiscard]] std::set<int> voters_seen_by(Cluster& cluster, int node);
-// Also those that are gone, as long as they count.
+// Returns the ids of all voters in `node`'s status, including failed voters that have not been demoted yet.
 [[nodiscard]] std::set<int> voters_that_count(Cluster& cluster, int node);
-// Fails the test if it does not vote in time.
+// Waits until the node reports itself as a healthy voter. Fails the test after `limit`.
 void wait_until_it_votes(Cluster& cluster, int node, std::chrono::minutes limit = std::chrono::minutes(1));
 
-// Killed, wiped, and started as before.
+// Kills the node, deletes its data folder, and restarts it with the same command line.
 void lose_disk(Cluster& cluster, int node);
 
-// `parley cluster WORDS…` on the machine of node `at`; again for a minute, where it is refused. Fails the
-// test unless `answer` is told.
+// Runs `parley cluster <words>` through the admin socket of `node`, and retries for up to a minute while the
+// command fails. Fails the test unless the output contains `expected_output`. If an attempt had an unknown
+// outcome, a later "no member" error also counts as success, because that attempt removed the node.
 void order(const Cluster& cluster, int at, std::vector<std::string> words, const std::string& answer);
 
 }  // namespace parley::testing

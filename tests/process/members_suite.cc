@@ -1,5 +1,6 @@
-// Who is in a cluster changes while people talk: a node loses its disk and is back by itself, new ones join,
-// every old one is replaced, one is removed, another is made to lead.
+// Tests membership changes while clients send messages: nodes lose their disks, join, are replaced or
+// removed, and take over leadership. Also tests restored and cloned data folders, diverged state, and
+// recovery from a single survivor.
 #include <SQLiteCpp/Database.h>
 #include <fmt/format.h>
 #include <gmock/gmock.h>
@@ -31,7 +32,8 @@ void expect_to_vote(Cluster& cluster, int node, const Talk& talk) {
   talk.wait_for_more(5);
 }
 
-// Nothing that was acknowledged is missing, nothing is there twice, and each of them tells the same order.
+// Stops the workload and checks that each of `members` has every acknowledged message exactly once, in the
+// same order.
 void check(Cluster& cluster, const std::vector<int>& members, Talk& talk) {
   talk.finish();
   EXPECT_THAT(talk.complaints(), IsEmpty());
@@ -43,7 +45,7 @@ void check(Cluster& cluster, const std::vector<int>& members, Talk& talk) {
              talk.longest_gap().count());
 }
 
-TEST(MembersSuite, AVoterThatLostItsDiskIsBackByItselfAndCounts) {
+TEST(MembersSuite, WipedVoterRejoinsAutomaticallyAndVotes) {
   Cluster cluster(3);
   const int leader = cluster.wait_for_leader();
   const int wiped = cluster.any_follower(leader);
@@ -51,7 +53,7 @@ TEST(MembersSuite, AVoterThatLostItsDiskIsBackByItselfAndCounts) {
   talk.wait_for_more(10);
   lose_disk(cluster, wiped);
   expect_to_vote(cluster, wiped, talk);
-  // With the third one dead there is no majority without it.
+  // With the third node dead, a majority requires the wiped node's vote.
   const int third = 6 - leader - wiped;
   cluster.stop(third, SIGKILL);
   talk.wait_for_more(10);
@@ -60,7 +62,7 @@ TEST(MembersSuite, AVoterThatLostItsDiskIsBackByItselfAndCounts) {
   check(cluster, cluster.ids(), talk);
 }
 
-// As it is between two of its processes.
+// Stops the node, copies its data folder, and restarts the node. Returns the path of the copy.
 std::filesystem::path copy_folder(Cluster& cluster, int node) {
   std::filesystem::path copy = cluster.folder() / "copy";
   cluster.stop(node, SIGTERM);
@@ -69,8 +71,9 @@ std::filesystem::path copy_folder(Cluster& cluster, int node) {
   return copy;
 }
 
-// As people put a folder back after a disk has failed. The old copy could elect who lacks what it once had.
-TEST(MembersSuite, AFolderPutBackFromAnOldCopyBeginsAnew) {
+// An operator restores an old copy of a data folder, as after a disk failure. The node must not vote with
+// that copy, because it could elect a leader that lacks entries which the node had acknowledged.
+TEST(MembersSuite, NodeRestoredFromOldCopyRejoinsAsNewIncarnation) {
   Cluster cluster(3);
   const int old = cluster.any_follower(cluster.wait_for_leader());
   Talk talk(cluster, "ann", "bob");
@@ -88,7 +91,7 @@ TEST(MembersSuite, AFolderPutBackFromAnOldCopyBeginsAnew) {
   check(cluster, cluster.ids(), talk);
 }
 
-TEST(MembersSuite, TwoJoinAllOldOnesAreReplacedAndOneIsRemovedWhilePeopleTalk) {
+TEST(MembersSuite, NodesJoinAreReplacedAndAreRemovedUnderLoad) {
   Cluster cluster({.nodes = 5, .founders = 3});
   cluster.wait_for_leader();
   Talk talk(cluster, "ann", "bob");
@@ -99,7 +102,8 @@ TEST(MembersSuite, TwoJoinAllOldOnesAreReplacedAndOneIsRemovedWhilePeopleTalk) {
   for (const int joining : {4, 5}) {
     expect_to_vote(cluster, joining, talk);
   }
-  // Under a leader that is in nobody's list, and the last one while it leads itself.
+  // Replace nodes 1 and 2 under a leader that is not in the --cluster list, and node 3 while it is the
+  // leader.
   order(cluster, 2, {"transfer", "4"}, "node 4 leads now");
   for (const int old : {1, 2, 3}) {
     SCOPED_TRACE(fmt::format("node {} is replaced", old));
@@ -121,8 +125,9 @@ TEST(MembersSuite, TwoJoinAllOldOnesAreReplacedAndOneIsRemovedWhilePeopleTalk) {
   check(cluster, left, talk);
 }
 
-// Rule 13: a row of one node changes on its disk, which nothing that reads it by itself can tell.
-TEST(MembersSuite, ANodeWhoseDataChangedIsNamedAndTakesThoseOfTheOthers) {
+// Rule 13: a row of one node's state is changed on disk. The node cannot detect this alone, but only by
+// comparing state hashes with its peers.
+TEST(MembersSuite, DivergedNodeIsReportedAndReplacesItsState) {
   Cluster cluster(3);
   const int changed = cluster.any_follower(cluster.wait_for_leader());
   Talk talk(cluster, "ann", "bob");
@@ -152,8 +157,8 @@ TEST(MembersSuite, ANodeWhoseDataChangedIsNamedAndTakesThoseOfTheOthers) {
   check(cluster, cluster.ids(), talk);
 }
 
-// Two of three machines are gone for good.
-TEST(MembersSuite, AMajorityIsLostAndTheOneThatIsLeftGoesOn) {
+// Two of three machines are lost permanently, and the survivor is recovered with --recover-alone.
+TEST(MembersSuite, SingleSurvivorRecoversClusterAfterMajorityLoss) {
   Cluster cluster(3);
   cluster.wait_for_leader();
   Talk talk(cluster, "ann", "bob");
@@ -176,7 +181,7 @@ TEST(MembersSuite, AMajorityIsLostAndTheOneThatIsLeftGoesOn) {
   EXPECT_EQ(cluster.wait_for_leader_among({3}), 3);
   EXPECT_EQ(inbox_of(cluster, {3}, talk.recipient_token()), talk.acknowledged());
   EXPECT_NE(cluster.status(3).value_or(v1::GetStatusResponse()).cluster_id(), old_id);
-  // With new disks the others are taken in, by the same command line as ever.
+  // The other two nodes join the recovered cluster with empty disks and their unchanged command lines.
   cluster.start(1);
   cluster.start(2);
   Talk more(cluster, "carl", "dora");
@@ -186,7 +191,7 @@ TEST(MembersSuite, AMajorityIsLostAndTheOneThatIsLeftGoesOn) {
   EXPECT_EQ(inbox_of(cluster, {1}, talk.recipient_token()), talk.acknowledged());
 }
 
-// `command` with free ports for whatever a node listens on.
+// Appends flags to `command` that put all of a node's listeners on free ports.
 std::vector<std::string> on_free_ports(std::vector<std::string> command) {
   for (const char* flag : {"--client", "--peer", "--http"}) {
     command.insert(command.end(), {flag, fmt::format("127.0.0.1:{}", free_port())});
@@ -203,8 +208,9 @@ std::string peer_address_of(Cluster& cluster, std::uint32_t id) {
   return "";
 }
 
-// Its id is typed wrongly, or a copied command line: the one that lives stays who it is.
-TEST(MembersSuite, ANewNodeWithTheIdOfALivingOneIsKeptOut) {
+// A new node uses the id of a running member, because of a typo or a copied command line. The running member
+// must keep its id and address.
+TEST(MembersSuite, NewNodeWithIdOfRunningMemberIsRefused) {
   Cluster cluster(3);
   cluster.wait_for_leader();
   const std::string own = peer_address_of(cluster, 3);
@@ -221,8 +227,8 @@ TEST(MembersSuite, ANewNodeWithTheIdOfALivingOneIsKeptOut) {
   check(cluster, cluster.ids(), talk);
 }
 
-// Whoever clones a machine, and starts both, has two that could vote twice.
-TEST(MembersSuite, ACopyThatRunsBesideItsOriginalIsKeptOut) {
+// If a machine is cloned and both copies run, admitting both would let one member vote twice.
+TEST(MembersSuite, CloneOfRunningNodeIsRefused) {
   Cluster cluster(3);
   const int original = cluster.any_follower(cluster.wait_for_leader());
   Talk talk(cluster, "ann", "bob");

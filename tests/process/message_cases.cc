@@ -1,4 +1,4 @@
-// Cases about messages.
+// The API test cases for direct messages.
 #include <memory>
 
 #include "tests/process/case_checks.h"
@@ -10,7 +10,7 @@ namespace {
 using ::testing::ElementsAre;
 using ::testing::IsEmpty;
 
-// Three people, and the messages that a case remembers.
+// Three users, and the values that a case carries from one step to the next.
 struct Three {
   Three(const World& world, const std::string& prefix, const std::string& name)
       : ann(world, prefix + name + ".ann"),
@@ -33,7 +33,7 @@ Step sign_up(const ThreePtr& three) {
           }};
 }
 
-// Keeps the id.
+// Sends a message and appends its id to the case's `ids`.
 void send(Three& three, Person& from, const Person& to, const std::string& body) {
   const auto sent = from.send(to.name(), body);
   PARLEY_ASSERT_OK(sent);

@@ -23,7 +23,7 @@ void shell(const std::string& command) {
   base::ensure(status == 0, "\"" + command + "\" works (it needs root, iproute2 and iptables)");
 }
 
-// Two tests at a time have networks of their own.
+// Names and subnets derive from the process id, so that concurrent tests get separate networks.
 unsigned own_number() { return static_cast<unsigned>(::getpid()) % 12'000; }
 
 }  // namespace
@@ -44,7 +44,7 @@ Network::Network(int machines)
     }
   }
   add_gateway();
-  // The test's own machine.
+  // Connect the test process's own namespace to the switch.
   shell(
       fmt::format("ip link add {0} type veth peer name ptest netns {1} && ip addr add {2}254/24 dev {0} && "
                   "ip link set {0} up && ip -n {1} link set ptest master br0 up",
@@ -76,7 +76,8 @@ void Network::plug_in(const std::string& space, const std::string& port, const s
       space, port, name("s"), ip));
 }
 
-// The last machine: it reaches the others through the gateway (NAT), they reach two of its ports there.
+// Puts the last machine behind a gateway. The machine reaches the others through NAT, and they reach its
+// client and peer ports through proxies that run on the gateway.
 void Network::add_gateway() {
   const std::string gateway = name("g");
   const std::string inner = space(machines_);
@@ -131,7 +132,8 @@ void Network::heal(int machine) { shell(fmt::format("ip -n {} link set p{} up", 
 void Network::cut_from_peers(int machine) { change_peer_filter(machine, "-A"); }
 void Network::heal_from_peers(int machine) { change_peer_filter(machine, "-D"); }
 
-// Of connections in both directions, and those that exist already.
+// Adds ("-A") or deletes ("-D") the firewall rules that drop peer traffic. The rules cover incoming and
+// outgoing connections, including those that are already open.
 void Network::change_peer_filter(int machine, const std::string& action) {
   for (const std::string_view rule :
        {"INPUT -p tcp --dport", "INPUT -p tcp --sport", "OUTPUT -p tcp --dport", "OUTPUT -p tcp --sport"}) {

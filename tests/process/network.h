@@ -1,6 +1,8 @@
-// Network: machines of their own on one switch: a network namespace each, with an address each. The last one
-// stands behind a gateway that forwards two ports to it. Needs root: without it the test fails. Owned by: a
-// test. The test itself is one more machine on the switch.
+// Network emulates several machines on one switch. Each machine is a network namespace with its own IP
+// address. The last machine is behind a NAT gateway that forwards the client and peer ports to it. The test
+// process is one more host on the switch.
+//
+// Requires root, and aborts the test without it.
 #pragma once
 
 #include <memory>
@@ -20,16 +22,16 @@ class Network {
   Network(const Network&) = delete;
   Network& operator=(const Network&) = delete;
 
-  // For a cluster with a node on each machine.
+  // Returns the options for a cluster that runs one node on each machine.
   [[nodiscard]] ClusterOptions cluster_options() const;
-  // A command that runs on this machine.
+  // Returns the command prefix that runs a program on `machine`.
   [[nodiscard]] std::vector<std::string> on(int machine) const;
-  // Where its node listens, as seen from the machine itself.
+  // Returns the addresses that the machine's node listens on, as seen from the machine itself.
   [[nodiscard]] NodeAddresses own_addresses(int machine) const;
 
-  void cut(int machine);  // its link to the switch
+  void cut(int machine);  // Takes down the machine's link to the switch.
   void heal(int machine);
-  // From the other nodes alone: clients reach it as before.
+  // Drops only the machine's peer traffic. Clients can still reach its node.
   void cut_from_peers(int machine);
   void heal_from_peers(int machine);
 
@@ -37,16 +39,17 @@ class Network {
   [[nodiscard]] std::string name(const std::string& what) const;
   [[nodiscard]] std::string space(int machine) const;
   void change_peer_filter(int machine, const std::string& action);
-  [[nodiscard]] std::string outer_ip(int machine) const;  // on the switch: the machine's, or its gateway's
+  // Returns the IP address at which other hosts reach the machine: its own, or its gateway's.
+  [[nodiscard]] std::string outer_ip(int machine) const;
   [[nodiscard]] bool is_behind_gateway(int machine) const { return machine == machines_; }
   void add_namespace(const std::string& name);
   void plug_in(const std::string& space, const std::string& port, const std::string& ip);
   void add_gateway();
 
   const int machines_;
-  const std::string prefix_;  // of every name
-  const std::string net_;     // "10.a.b."
-  const std::string inner_net_;
+  const std::string prefix_;     // Starts the names of the namespaces and of the test's interface.
+  const std::string net_;        // The switch's subnet, such as "10.101.4.".
+  const std::string inner_net_;  // The subnet behind the gateway.
   std::vector<std::string> namespaces_;
   std::vector<std::unique_ptr<FaultyProxy>> forwarders_;
 };

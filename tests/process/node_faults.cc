@@ -35,7 +35,7 @@ std::vector<std::string> NodeFaults::wrapper() const {
 }
 
 int NodeFaults::lose_power(const std::filesystem::path& data_folder) {
-  std::map<std::string, std::filesystem::path> files;  // by inode
+  std::map<std::string, std::filesystem::path> files;  // Keyed by inode number.
   for (const auto& entry : std::filesystem::directory_iterator(data_folder / "log")) {
     struct stat status{};
     base::ensure(::stat(entry.path().c_str(), &status) == 0, "a file of the log is there");
@@ -44,9 +44,9 @@ int NodeFaults::lose_power(const std::filesystem::path& data_folder) {
   int pages = 0;
   for (const auto& entry : std::filesystem::directory_iterator(folder_.path() / "unsynced")) {
     if (entry.path().extension() == ".unfinished") {
-      continue;  // killed before that write
+      continue;  // The node was killed while saving this page, before it overwrote the page.
     }
-    const std::string name = entry.path().stem().string();  // INODE-PAGE
+    const std::string name = entry.path().stem().string();  // Has the form INODE-PAGE.
     const auto dash = name.find('-');
     if (const auto file = files.find(name.substr(0, dash)); file != files.end()) {
       std::ifstream kept(entry.path(), std::ios::binary);

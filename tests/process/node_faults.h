@@ -1,6 +1,8 @@
-// NodeFaults: a node whose wall clock can be set, whose log cannot be synced, or whose power fails: from
-// outside, by a library that is loaded in front of the C library (fault_preload.cc). Owned by: a test;
-// outlives the node. One thread.
+// NodeFaults injects faults into one node: it shifts the wall clock, makes log syncs fail or stall, and
+// simulates a power failure. parleyd has no fault switches, so this works through a preloaded library
+// (fault_preload.cc).
+//
+// A NodeFaults must outlive its node. Not thread-safe.
 #pragma once
 
 #include <chrono>
@@ -21,21 +23,22 @@ class NodeFaults {
   NodeFaults(const NodeFaults&) = delete;
   NodeFaults& operator=(const NodeFaults&) = delete;
 
-  // In front of the node's command.
+  // Returns the command prefix that starts a program with the fault library preloaded.
   [[nodiscard]] std::vector<std::string> wrapper() const;
 
-  // Also while it runs: the clock jumps.
+  // Shifts the node's wall clock by `offset`. If the node is running, its clock jumps.
   void set_wall_offset(std::chrono::milliseconds offset) { page_->wall_offset_ms = offset.count(); }
-  // Of the files of the log; those of the state are synced as ever.
+  // Sets how syncs of the log's files behave. Syncs of the state's files are not affected.
   void set_log_sync(LogSync sync) {
     page_->is_stalled = 0;
     page_->log_sync = sync;
   }
-  // A sync waits, since they stall.
+  // Returns whether a log sync has blocked since the last call of set_log_sync().
   [[nodiscard]] bool is_stalled() const { return page_->is_stalled != 0; }
 
-  // After SIGKILL: the log as the disk has it, without what was written and never synced. Files and their
-  // names stay. The number of pages that went.
+  // Simulates a power failure by reverting every page of the log that was written but not synced. Call this
+  // after killing the node. Creating and renaming files is not reverted. Returns the number of reverted
+  // pages.
   [[nodiscard]] int lose_power(const std::filesystem::path& data_folder);
 
  private:
@@ -43,7 +46,7 @@ class NodeFaults {
   FaultPage* page_ = nullptr;
 };
 
-// Each node with faults of its own, by id - 1.
+// Returns `options` with a wrapper that applies `faults[id - 1]` to the node with that id.
 [[nodiscard]] ClusterOptions with_faults(ClusterOptions options, std::vector<NodeFaults>& faults);
 
 }  // namespace parley::testing

@@ -1,5 +1,5 @@
-// The same cases with all nodes stopped and started between any two steps: all cases in lock-step, so that
-// one restart serves them all. Once by SIGTERM, once by SIGKILL.
+// Runs the API test cases with all nodes restarted between steps, once with SIGTERM and once with SIGKILL.
+// The cases advance in lock-step, so that they all share each restart.
 #include <fmt/format.h>
 #include <gtest/gtest.h>
 
@@ -16,7 +16,7 @@ namespace {
 
 class PersistenceSuite : public ::testing::TestWithParam<int> {};
 
-TEST_P(PersistenceSuite, EveryCaseWithARestartOfAllNodesBetweenAnyTwoSteps) {
+TEST_P(PersistenceSuite, AllCasesPassWithFullRestartBetweenSteps) {
   Cluster cluster(5);
   World world;
   const auto cases = all_cases(world, "p.");
@@ -26,7 +26,7 @@ TEST_P(PersistenceSuite, EveryCaseWithARestartOfAllNodesBetweenAnyTwoSteps) {
   }
   for (std::size_t round = 0; round < rounds; ++round) {
     const int leader = cluster.wait_for_leader();
-    // In turn through the leader and through one that is not.
+    // Alternate between the leader and a follower.
     const auto api = grpc_api(cluster, {round % 2 == 0 ? leader : cluster.any_follower(leader)});
     world.api = api.get();
     for (const Case& one : cases) {

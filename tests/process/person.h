@@ -1,5 +1,5 @@
-// Person: an account and its session, as the cases speak of them.
-// Owned by: a case. One thread.
+// TestUser is one account with its current session. It wraps the API calls that the test cases need. Not
+// thread-safe.
 #pragma once
 
 #include <cstdint>
@@ -12,13 +12,15 @@
 
 namespace parley::testing {
 
-// The nodes may be others at each call: whoever runs the cases sets `api` between two steps.
+// Points to the API through which the users make their calls. A suite may replace `api` between two steps, to
+// send the next step to other nodes.
 struct World {
   ApiUnderTest* api = nullptr;
 };
 
+// The parameters of a ListMessages call.
 struct Page {
-  std::string peer;  // empty: the inbox
+  std::string peer;  // Empty to list the inbox.
   bool unread_only = false;
   bool newest_first = false;
   std::int32_t size = 0;
@@ -35,7 +37,7 @@ class Person {
   [[nodiscard]] std::uint64_t id() const { return id_; }
   void set_password(std::string password) { password_ = std::move(password); }
 
-  // Each keeps what the answer says of the session.
+  // On success, sign_up() and log_in() store the new token and the account id.
   base::Result<v1::CreateAccountResponse> sign_up();
   base::Result<v1::LogInResponse> log_in();
   base::Result<v1::LogOutResponse> log_out();
@@ -48,7 +50,7 @@ class Person {
 
   base::Result<v1::Message> send(const std::string& to, const std::string& body, std::uint64_t to_id = 0);
   [[nodiscard]] base::Result<v1::ListMessagesResponse> list(const Page& page);
-  // All pages: the bodies.
+  // Fetches all pages of the list and returns the message bodies.
   [[nodiscard]] base::Result<std::vector<std::string>> bodies(Page page);
   [[nodiscard]] base::Result<v1::ListConversationsResponse> conversations();
   [[nodiscard]] base::Result<v1::GetUnreadCountsResponse> unread();

@@ -1,5 +1,5 @@
-// The checks of the process suites, each proven by a server with a planted bug: a stale read, and a write
-// that is applied twice.
+// Tests the checks that the process suites rely on. SendWorkload runs against a fake server with a planted
+// bug (a stale read, or a write that is applied twice) and must reveal the bug.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -19,7 +19,7 @@ using ::testing::Not;
 
 enum class Bug : std::uint8_t { none, stale_read, applied_twice };
 
-// A chat in memory for one recipient.
+// An in-memory chat server with a single inbox. Its bug occurs when the inbox holds five messages.
 class Chat {
  public:
   explicit Chat(Bug bug) : bug_(bug) {}
@@ -81,18 +81,18 @@ Findings talk_at(Bug bug) {
           .inbox_is_as_acknowledged = inbox_of(*client()) == talk.acknowledged()};
 }
 
-TEST(PlantedBugs, NoneIsFoundWhereThereIsNone) {
+TEST(PlantedBugs, ReportsNothingForCorrectServer) {
   const Findings findings = talk_at(Bug::none);
   EXPECT_THAT(findings.complaints, IsEmpty());
   EXPECT_TRUE(findings.inbox_is_as_acknowledged);
 }
 
-TEST(PlantedBugs, AStaleReadIsFound) {
+TEST(PlantedBugs, DetectsStaleRead) {
   EXPECT_THAT(talk_at(Bug::stale_read).complaints, Not(IsEmpty()));
   EXPECT_THAT(talk_at(Bug::stale_read).complaints.front(), HasSubstr("read after message 5 shows message 4"));
 }
 
-TEST(PlantedBugs, AWriteThatIsAppliedTwiceIsFound) {
+TEST(PlantedBugs, DetectsWriteAppliedTwice) {
   EXPECT_FALSE(talk_at(Bug::applied_twice).inbox_is_as_acknowledged);
 }
 

@@ -33,7 +33,8 @@ Process::Process(const std::vector<std::string>& command, const std::filesystem:
   base::ensure(pid_ >= 0, "a process can be started");
   if (pid_ == 0) {
     ::prctl(PR_SET_PDEATHSIG, SIGKILL);
-    ::signal(SIGINT, SIG_DFL);  // as from a terminal, also where the test runs in the background
+    // A shell makes background jobs ignore SIGINT. Restore the default, as if started from a terminal.
+    ::signal(SIGINT, SIG_DFL);
     ::dup2(out, STDOUT_FILENO);
     ::dup2(out, STDERR_FILENO);
     ::close(STDIN_FILENO);
@@ -74,9 +75,9 @@ bool Process::wait_for_end(std::chrono::milliseconds limit) {
 
 namespace {
 
-// Ports below the range of outgoing connections, in blocks that are this process's own until it ends: a node
-// that a suite has stopped finds its port free when it is started again, whatever else is tested at the same
-// time.
+// Test ports lie below the ephemeral range and are divided into blocks. Each test program locks one block
+// until it exits, so a stopped node finds its ports still free when it restarts, even while other tests are
+// running.
 constexpr unsigned kFirstPort = 12'000;
 constexpr unsigned kPortsPerBlock = 300;
 constexpr unsigned kBlocks = 60;
@@ -87,7 +88,7 @@ unsigned take_block() {
     const std::string path = fmt::format("/tmp/parley-test-ports-{}.lock", block);
     const int file = ::open(path.c_str(), O_CREAT | O_RDWR | O_CLOEXEC, 0600);
     if (file >= 0 && ::flock(file, LOCK_EX | LOCK_NB) == 0) {
-      return block;  // the file stays open, and with it the lock held, until the process ends
+      return block;  // The file stays open, so the lock is held until the process exits.
     }
     ::close(file);
   }

@@ -1,5 +1,7 @@
-// Process: one child process, addressed by its id alone; gone with the object.
-// Owned by: a test's fixture. Started from the test's main thread only: it dies with that thread.
+// Process runs one child process and kills it on destruction. Signals go only to the child's own process id.
+//
+// Create a Process only on the test's main thread, because the kernel kills the child when the thread that
+// started it exits.
 #pragma once
 
 #include <sys/types.h>
@@ -13,20 +15,21 @@ namespace parley::testing {
 
 class Process {
  public:
-  // Output is appended to `log`.
+  // Starts `command`. The child's stdout and stderr are appended to the file `log`.
   Process(const std::vector<std::string>& command, const std::filesystem::path& log);
-  ~Process();  // SIGKILL, if it still runs
+  ~Process();  // Sends SIGKILL if the process is still running.
   Process(const Process&) = delete;
   Process& operator=(const Process&) = delete;
 
   void send_signal(int signal) const;
-  // SIGSTOP. Returns when every thread of it has stopped (or it has ended): kill() alone only puts the signal
-  // in the queue, and on a busy machine the threads run on until one of them is scheduled to take it.
+  // Sends SIGSTOP and waits until every thread of the process has stopped, or the process has exited. kill()
+  // alone only queues the signal, and on a busy machine the threads keep running until one of them is
+  // scheduled to handle it.
   void freeze() const;
-  // False: it still runs after `limit`.
+  // Returns false if the process is still running after `limit`.
   [[nodiscard]] bool wait_for_end(std::chrono::milliseconds limit);
   [[nodiscard]] bool is_running();
-  // Of waitpid; only after its end.
+  // Returns the status that waitpid() reported. Valid only after the process has exited.
   [[nodiscard]] int status() const { return status_; }
   [[nodiscard]] pid_t pid() const { return pid_; }
 
@@ -36,7 +39,8 @@ class Process {
   int status_ = 0;
 };
 
-// A loopback port that nobody listens on and that the kernel gives to no outgoing connection.
+// Returns an unused TCP port. The port is below the ephemeral range, so the kernel never assigns it to an
+// outgoing connection.
 [[nodiscard]] std::uint16_t free_port();
 
 }  // namespace parley::testing

@@ -1,5 +1,5 @@
-// Proxies in front of a node, each with the configuration that docs/proxies.md shows: the page's calls go
-// through, and what happens is told at once.
+// Runs nginx, Caddy and Apache in front of a node, each with the configuration from docs/proxies.md. The web
+// app's calls must pass through the proxy, and watch events must arrive without being buffered.
 #include <fmt/format.h>
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -26,17 +26,20 @@ namespace fs = std::filesystem;
 using ::testing::HasSubstr;
 
 constexpr std::string_view kName = "chat.example.org";
-constexpr std::string_view kNode = "127.0.0.1:8080";  // of the page
+constexpr std::string_view kNode = "127.0.0.1:8080";  // The node's address in docs/proxies.md.
 
+// The folder and the port that one proxy process uses.
 struct Place {
   fs::path folder;
   std::uint16_t port = 0;
 };
 
-// How a program is started with the part of its configuration that people write.
+// Describes one kind of proxy. `start` embeds the documented block in a complete configuration file, and
+// returns the command that runs the proxy.
 struct Proxy {
   std::string name;
-  std::string documented_port;  // in the page's block, where this one's goes
+  // The text in the documented block that the test replaces with its own listen address.
+  std::string documented_port;
   std::function<std::vector<std::string>(const Place&, const std::string& block)> start;
 };
 
@@ -52,7 +55,7 @@ fs::path source_folder() {
   return source;
 }
 
-// Unpacked by ./dev, or installed.
+// Looks for the program among those that ./dev has unpacked, and then among the installed ones.
 std::string find_program(const std::string& name) {
   const fs::path unpacked = source_folder() / "build/unpacked";
   for (const fs::path& folder :
@@ -110,7 +113,8 @@ std::vector<std::string> start_apache(const Place& place, const std::string& blo
                                       "{0}/pid\nErrorLog {0}/error.log\n"
                                       "User nobody\nGroup nogroup\n{1}Listen 127.0.0.1:{2}\n{3}",
                                       folder, modules, place.port, block));
-  return {find_program("apache2"), "-X", "-f", config};  // -X: one process, which dies with this one
+  // With -X, Apache runs as a single process, so it is killed when the test exits.
+  return {find_program("apache2"), "-X", "-f", config};
 }
 
 const std::vector<Proxy>& proxies() {
@@ -120,7 +124,8 @@ const std::vector<Proxy>& proxies() {
   return all;
 }
 
-// With this proxy's port in it, and the node's.
+// Replaces the first occurrence of `what`. Fails the test if the documented configuration does not contain
+// it.
 std::string replaced(std::string text, std::string_view what, const std::string& with) {
   const auto at = text.find(what);
   EXPECT_NE(at, std::string::npos) << "the page's configuration has no " << what;
@@ -129,7 +134,7 @@ std::string replaced(std::string text, std::string_view what, const std::string&
 
 class ProxySuite : public ::testing::TestWithParam<Proxy> {
  protected:
-  // The one block of the page whose language is the proxy's.
+  // Returns the fenced block of docs/proxies.md whose language tag is the proxy's name.
   static std::string documented() {
     const std::string page = text_of(source_folder() / "docs/proxies.md");
     const std::string fence = "\n```" + GetParam().name + "\n";
@@ -162,7 +167,7 @@ class ProxySuite : public ::testing::TestWithParam<Proxy> {
                                     std::string_view body = {}) const {
     return test::HttpConnection("127.0.0.1", place_.port).ask(verb, path, browser_headers(more), body);
   }
-  // As the page calls.
+  // Makes a unary call through the proxy, with the headers that the web app sends.
   template <class Response, class Request>
   Response call(const std::string& method, const Request& request, const std::string& token) const {
     const auto reply = ask("POST", "/parley.v1." + method, page_headers("application/proto", token),
@@ -174,7 +179,7 @@ class ProxySuite : public ::testing::TestWithParam<Proxy> {
   }
   [[nodiscard]] static test::Headers page_headers(const std::string& type, const std::string& token) {
     test::Headers headers = {
-        {"Origin", fmt::format("https://{}", kName)},  // which ends TLS somewhere in front
+        {"Origin", fmt::format("https://{}", kName)},  // As if TLS were terminated further in front.
         {"Sec-Fetch-Site", "same-origin"},
         {"Accept-Encoding", "gzip, deflate, br"},
         {"Connect-Protocol-Version", "1"},
@@ -191,7 +196,7 @@ class ProxySuite : public ::testing::TestWithParam<Proxy> {
   std::optional<Process> proxy_;
 };
 
-TEST_P(ProxySuite, ThePageWorksAndHearsAtOnceWhatHappens) {
+TEST_P(ProxySuite, ServesWebAppAndStreamsEventsWithoutBuffering) {
   cluster_.wait_for_leader();
   start_proxy();
   EXPECT_THAT(ask("GET", "/", {{"Sec-Fetch-Site", "none"}}).body, HasSubstr("<div id=\"app\""));
@@ -200,8 +205,9 @@ TEST_P(ProxySuite, ThePageWorksAndHearsAtOnceWhatHappens) {
   ann.set_password("password-ann");
   const auto token = call<v1::CreateAccountResponse>("AccountService/CreateAccount", ann, "").token();
 
-  // Go's server, and so Caddy, closes the body of a request that is answered before its end was read, and now
-  // and then the stream with it. The page opens another one, as after any end.
+  // If a response starts before the request body has been read to its end, Go's HTTP server (and so Caddy)
+  // closes the body, and sometimes the stream with it. The web app reopens any stream that ends, so the test
+  // retries too.
   std::optional<test::HttpConnection> stream;
   v1::WatchResponse event;
   ASSERT_TRUE(wait_until([&] {
@@ -218,7 +224,7 @@ TEST_P(ProxySuite, ThePageWorksAndHearsAtOnceWhatHappens) {
 
   v1::SendMessageRequest message;
   message.set_recipient("ann");
-  message.set_body(std::string(15'000, 'x'));  // more than proxies read at a time
+  message.set_body(std::string(15'000, 'x'));  // Larger than a proxy's read buffer.
   const auto sent = call<v1::SendMessageResponse>("MessageService/SendMessage", message, token);
   do {
     ASSERT_TRUE(event.ParseFromString(stream->envelope().value_or(test::Envelope{}).message));

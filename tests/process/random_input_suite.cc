@@ -1,6 +1,6 @@
-// Seeded random input against a real cluster: valid requests of every method with one field or one byte
-// changed, to one node after the other. Nothing crashes, and whatever is refused has changed no row of any
-// table but the results.
+// Sends seeded random input to a real cluster. Each request is a valid request of some method with one field
+// or byte mutated, and goes to the next node in turn. No node may crash, and a refused request may change
+// nothing but the stored results and the records of failed logins.
 #include <SQLiteCpp/SQLiteCpp.h>
 #include <fmt/format.h>
 #include <google/protobuf/descriptor.h>
@@ -43,17 +43,18 @@ std::vector<const MethodDescriptor*> all_methods() {
   return methods;
 }
 
-// Columns that move with every entry of the log, also with one that was refused.
+// The columns that change with every log entry, even if its command is refused.
 constexpr std::array<std::string_view, 6> kMovesWithTheLog = {
-    "state.applied",          // its position
-    "state.cluster_time_ms",  // its stamp
-    "state.wall_unix_ms",     // the same
-    "state.results",          // the rows of `result`, which remembers refusals
-    "state.hash",             // of those, too
-    "state.hash_position",    // its position
+    "state.applied",          // The entry's position.
+    "state.cluster_time_ms",  // The entry's timestamp.
+    "state.wall_unix_ms",     // The entry's timestamp.
+    "state.results",          // The number of stored results, which include refusals.
+    "state.hash",             // Covers the stored results too.
+    "state.hash_position",    // The position that the hash belongs to.
 };
 
-// Every row of every table, in text; but `result`, and those that count wrong passwords.
+// Returns all rows of the state as sorted text. Leaves out the stored results, and the rows that record
+// failed logins: the `guess` table and the audit rows with action 7.
 std::vector<std::string> all_rows(SQLite::Database& state) {
   std::vector<std::string> tables;
   SQLite::Statement names(
@@ -85,7 +86,8 @@ class RandomInputSuite : public ::testing::TestWithParam<const MethodDescriptor*
     google::protobuf::SetLogHandler(nullptr);
     shared_cluster = std::make_unique<Cluster>(3);
     shared_cluster->wait_for_leader();
-    // The nodes write their rows of `node` themselves, once.
+    // Each node writes its row of the `node` table once. Wait for those rows, so that they do not look like
+    // the effect of a request.
     for (const int node : shared_cluster->ids()) {
       const auto state = open_state(node);
       EXPECT_TRUE(wait_until([&] {
@@ -123,11 +125,12 @@ class RandomInputSuite : public ::testing::TestWithParam<const MethodDescriptor*
     message_id_ = sent->id();
   }
 
-  // As this node has applied it once whatever was answered before has been, and nothing is left to be swept.
+  // Returns the node's rows once it has applied all earlier acknowledged writes and has no deletion left to
+  // sweep.
   [[nodiscard]] std::vector<std::string> rows_at(int node) {
     auto& state = *states_[static_cast<std::size_t>(node - 1)];
     EXPECT_TRUE(wait_until([&] {
-      // A linearizable read: what it looked at is committed.
+      // A linearizable read makes the node commit its applied entries to state.db.
       v1::GetAccountRequest look;
       look.set_name(user_->name());
       v1::GetAccountResponse found;
@@ -140,22 +143,22 @@ class RandomInputSuite : public ::testing::TestWithParam<const MethodDescriptor*
   static std::unique_ptr<Cluster> shared_cluster;
 
   World world_;
-  std::vector<std::unique_ptr<ApiUnderTest>> apis_;        // by id - 1
-  std::vector<std::unique_ptr<RawApi>> raw_apis_;          // the same
-  std::vector<std::unique_ptr<SQLite::Database>> states_;  // the same
+  std::vector<std::unique_ptr<ApiUnderTest>> apis_;  // These three vectors are indexed by node id - 1.
+  std::vector<std::unique_ptr<RawApi>> raw_apis_;
+  std::vector<std::unique_ptr<SQLite::Database>> states_;
   std::unique_ptr<Person> user_;
   std::uint64_t message_id_ = 0;
 };
 
 std::unique_ptr<Cluster> RandomInputSuite::shared_cluster;
 
-TEST_P(RandomInputSuite, WhatIsRefusedChangesNothing) {
+TEST_P(RandomInputSuite, RefusedRequestsChangeNothing) {
   const MethodDescriptor& method = *GetParam();
   Mutator mutator(kSeed + static_cast<std::uint32_t>(method.full_name().size()) +
                   100U * static_cast<std::uint32_t>(method.index()));
   ASSERT_NO_FATAL_FAILURE(renew_user());
   auto rows = rows_at(1);
-  // A watch from a position that is not there yet waits, as it should.
+  // Streams get a short timeout, because a watch from a future position correctly waits for that position.
   const std::chrono::milliseconds limit = std::chrono::seconds(method.server_streaming() ? 1 : 60);
   int decoded = 0;
   int refused = 0;
@@ -190,15 +193,15 @@ TEST_P(RandomInputSuite, WhatIsRefusedChangesNothing) {
                                      << answer.error().message;
       continue;
     }
-    // Still a valid request: what it changed is its right. So it is where the outcome is unknown, as at a
-    // change of leader.
+    // The mutated request was still valid, or its outcome is unknown (as after a change of leader). Either
+    // way it may have changed rows, so read them again.
     unknown += answer ? 0 : 1;
     if (!user_->unread().has_value()) {
       ASSERT_NO_FATAL_FAILURE(renew_user());
     }
     rows = rows_at(node);
   }
-  // A stream that has nothing to tell ends with its time.
+  // Streams are exempt, because a stream without events ends with its timeout, which counts as unknown.
   EXPECT_TRUE(method.server_streaming() || unknown <= kRoundsPerMethod / 4) << unknown << " are unknown";
   EXPECT_GE(10 * decoded, 3 * kRoundsPerMethod) << "too many of them do not even decode";
   for (const int node : shared_cluster->ids()) {

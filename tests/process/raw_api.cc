@@ -14,7 +14,7 @@ class RawGrpcApi final : public RawApi {
   explicit RawGrpcApi(const std::string& address)
       : channel_(grpc::CreateChannel(address, grpc::InsecureChannelCredentials())) {}
 
-  // A unary call and one that streams its answer begin alike on the wire.
+  // A unary call and a server-streaming call start the same way on the wire, so this code handles both.
   base::Result<std::string> call_bytes(const std::string& service, const std::string& method,
                                        const std::string& token, const std::string& bytes,
                                        std::chrono::milliseconds limit) override {
@@ -36,7 +36,7 @@ class RawGrpcApi final : public RawApi {
     bool ok = done();
     if (ok) {
       call->WriteLast(grpc::ByteBuffer(&slice, 1), {}, nullptr);
-      [[maybe_unused]] const bool written = done();  // if not, the status says why
+      [[maybe_unused]] const bool written = done();  // If the write fails, the status has the reason.
       call->Read(&answer, nullptr);
       ok = done();
       if (ok) {

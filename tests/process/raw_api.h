@@ -1,5 +1,5 @@
-// RawApi: bytes as they are, to any method of one node, once. For input that no client library would send.
-// Owned by: a test. One thread.
+// RawApi sends arbitrary bytes as the request of any API method to one node, without retries. Tests use it
+// for input that no client library would send. Not thread-safe.
 #pragma once
 
 #include <chrono>
@@ -15,8 +15,9 @@ namespace parley::testing {
 class RawApi {
  public:
   virtual ~RawApi() = default;
-  // "parley.v1.MessageService", "Watch". The answer's bytes, of a stream the first message's; nothing, where
-  // it ended well without one.
+  // Calls `method` (such as "Watch") of `service` (such as "parley.v1.MessageService"). Returns the bytes of
+  // the response, or of a stream's first message. Returns an empty string if the call succeeded without a
+  // message.
   [[nodiscard]] virtual base::Result<std::string> call_bytes(const std::string& service,
                                                              const std::string& method,
                                                              const std::string& token,

@@ -1,6 +1,6 @@
-// A retry with the same request_id returns the first result and changes nothing: after a lost reply, a change
-// of leader, and a restart of all nodes with another leader, always through another node
-// (docs/testing.md, I, J5).
+// Checks that a retry with the same request id returns the first result and has no second effect, at every
+// node. The retries follow a lost reply, a change of leader, or a restart of all nodes. These are scenarios
+// I1 and J5 of tests/scenarios.md.
 #include <fmt/format.h>
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -32,12 +32,13 @@ using ::testing::Each;
 using ::testing::ElementsAre;
 using ::testing::StartsWith;
 
-// The write that is refused, in the log.
+// The name of the one write that is refused by a log entry, so that the refusal is its stored result.
 constexpr const char* kRefusedWrite = "SendMessage to nobody";
 
 std::string new_request_id() { return client::RequestIds({}).make(); }
 
-// What a retry has to repeat, as text; tokens and times of sessions are made anew.
+// Formats the part of an outcome that a retry must repeat. Leaves out the session token and its expiry,
+// because a retry gets new ones.
 template <class Answer>
 std::string told(const client::WriteOutcome<Answer>& outcome) {
   if (const auto* const refused = std::get_if<client::Refused>(&outcome)) {
@@ -55,7 +56,7 @@ std::string told(const client::WriteOutcome<Answer>& outcome) {
   return answer.ShortDebugString();
 }
 
-// The last that it tells.
+// Returns the last position in a string that describe_outcome() returned.
 std::uint64_t position_in(const std::string& told) {
   static const std::regex pattern("(?:position: | at )(\\d+)");
   std::uint64_t position = 0;
@@ -66,9 +67,9 @@ std::uint64_t position_in(const std::string& told) {
   return position;
 }
 
-// Who the writes are about: a token each, and two messages that bob has received.
+// The session tokens of the accounts that the writes use, and the ids of two messages that bob has received.
 struct People {
-  std::string prefix;  // of their names
+  std::string prefix;  // Starts the name of each account.
   std::string ann;
   std::string bob;
   std::string leaver;
@@ -91,14 +92,15 @@ People make_people(client::Client& client, const std::string& prefix) {
   return people;
 }
 
-// A write that can be asked for again and again, with the same request_id.
+// A write that can be sent repeatedly, always with the same request id.
 struct Write {
   std::string name;
   std::string token;
   std::function<std::string(client::Client&)> ask;
 };
 
-// One of every kind that has a request_id: all but LogIn, which opens another session each time.
+// Returns one write of each basic kind. LogIn is left out, because it has no request id and opens a new
+// session each time.
 std::vector<Write> all_writes(const People& people) {
   v1::CreateAccountRequest create;
   create.set_name(people.prefix + "new");
@@ -148,7 +150,7 @@ std::string ask_at(const Cluster& cluster, int node, const Write& write) {
   return write.ask(*client);
 }
 
-// The token; empty: refused.
+// Returns the new session's token, or an empty string if the login did not succeed.
 std::string log_in(client::Client& client, const std::string& name, const std::string& password) {
   v1::LogInRequest request;
   request.set_name(name);
@@ -169,7 +171,8 @@ bool is_account(client::Client& client, const std::string& name) {
   return client.get_account(request).has_value();
 }
 
-// Whether every write has had the effect that it is to have once. One of them has none: it was refused.
+// Returns whether every write of all_writes() has taken effect exactly once. The refused write has no effect
+// to check.
 bool all_are_done(client::Client& client, const People& people) {
   if (is_session(client, people.leaver) || is_session(client, people.goner)) {
     return false;
@@ -183,13 +186,13 @@ bool all_are_done(client::Client& client, const People& people) {
          !log_in(client, people.prefix + "changer", "battery staple").empty();
 }
 
-// What those whose session, password or account is gone do next: a write that is done a second time would
-// undo it.
+// New sessions for the users who logged out, changed their password or deleted their account. If a retry were
+// executed a second time, it would end one of these sessions.
 struct NextLives {
   std::string leaver;
   std::string changer;
   std::string goner;
-  std::uint64_t position = 0;  // after all of it
+  std::uint64_t position = 0;  // The position of a write made after all three sessions were opened.
 };
 
 NextLives live_on(client::Client& client, const People& people) {
@@ -213,7 +216,7 @@ std::string shown(base::Result<Answer> answer) {
   return answer->ShortDebugString() + "\n";
 }
 
-// All that people see of it.
+// Returns, as text, everything that ann and bob can see: accounts, messages, conversations and unread counts.
 std::string picture(client::Client& client, const People& people) {
   v1::ListAccountsRequest accounts;
   accounts.set_pattern(people.prefix + "*");
@@ -229,7 +232,7 @@ std::string picture(client::Client& client, const People& people) {
   return picture;
 }
 
-// What a watch is told, as text.
+// Records a watch's events as text, except for heartbeats.
 class Events final : public client::WatchHandler {
  public:
   void on_connected(const std::string&, std::uint64_t) override {}
@@ -262,7 +265,7 @@ class RetrySuite : public ::testing::Test {
     return cluster_.status(node).value_or(v1::GetStatusResponse()).applied_index();
   }
 
-  // Every one again through every node.
+  // Retries every write at every node, and expects the result that `first` has under the write's name.
   void expect_first_results(const std::vector<Write>& writes,
                             const std::map<std::string, std::string>& first) const {
     for (const Write& write : writes) {
@@ -276,7 +279,8 @@ class RetrySuite : public ::testing::Test {
     }
   }
 
-  // Since `lives` began: nothing that people see, no session, and no watcher was told of anything.
+  // Checks that the visible state still equals `before`, that the new sessions are still valid, and that
+  // watchers have received no event since those sessions were opened.
   void expect_nothing_changed(const People& people, const NextLives& lives, const std::string& before) const {
     const auto client = cluster_.client();
     EXPECT_EQ(picture(*client, people), before);
@@ -299,7 +303,7 @@ class RetrySuite : public ::testing::Test {
     }
   }
 
-  // Every write once, then `fault`, then every one again through every node.
+  // Sends every write once, calls `fault`, and then retries every write at every node.
   void run(const std::string& prefix, const std::function<void()>& fault) {
     const auto everywhere = cluster_.client();
     const People people = make_people(*everywhere, prefix);
@@ -318,21 +322,21 @@ class RetrySuite : public ::testing::Test {
     expect_nothing_changed(people, lives, before);
   }
 
-  // Asks for every write through a node whose answers get lost.
+  // Sends every write to `node` through a proxy that drops the replies.
   void lose_replies(int node, const std::vector<Write>& writes, const std::string& any_token) const {
     FaultyProxy proxy(cluster_.client_address(node));
     client::ClientOptions options;
     options.servers = {proxy.address()};
     options.token = any_token;
-    // One attempt each, and no connection is given up before it is over. The node has as long for the write:
-    // all are to happen, on a busy machine too.
+    // Each write gets one attempt, during which the client keeps the connection open. The timeout is also the
+    // node's deadline, so it must be long enough for every write to take effect on a busy machine.
     options.timeout = std::chrono::seconds(15);
     options.attempt_timeout = options.timeout;
     options.keepalive_interval = std::chrono::minutes(1);
     std::vector<std::unique_ptr<client::Client>> clients;
     for (const Write& write : writes) {
       clients.push_back(std::make_unique<client::Client>(options));
-      // A connection is made first, so that the request itself gets through.
+      // Connect before replies are dropped, so that the write itself reaches the node.
       EXPECT_TRUE(wait_until([&] { return clients.back()->get_status({}).has_value(); }));
       clients.back()->set_token(write.token);
     }
@@ -357,11 +361,11 @@ class RetrySuite : public ::testing::Test {
   Cluster cluster_{5};
 };
 
-TEST_F(RetrySuite, AfterAChangeOfLeader) {
+TEST_F(RetrySuite, ReturnsFirstResultAfterLeaderChange) {
   run("l.", [this] { kill_leader_until_another_leads(); });
 }
 
-TEST_F(RetrySuite, AfterARestartOfAllNodesWithAnotherLeader) {
+TEST_F(RetrySuite, ReturnsFirstResultAfterFullRestartWithNewLeader) {
   run("r.", [this] {
     const int leader = cluster_.wait_for_leader();
     cluster_.stop_all(SIGKILL);
@@ -372,14 +376,15 @@ TEST_F(RetrySuite, AfterARestartOfAllNodesWithAnotherLeader) {
   });
 }
 
-TEST_F(RetrySuite, AfterALostReplyThroughAnotherNode) {
+TEST_F(RetrySuite, ReturnsFirstResultAtAnotherNodeAfterLostReply) {
   const auto everywhere = cluster_.client();
   const People people = make_people(*everywhere, "p.");
   const auto writes = all_writes(people);
   const int leader = cluster_.wait_for_leader();
   const std::uint64_t before = applied_at(leader);
   lose_replies(leader, writes, people.bob);
-  // Seen by what they do: entries of the cluster's own move the position too.
+  // Wait for the writes' effects rather than for a position, because maintenance entries also advance the
+  // position.
   ASSERT_TRUE(wait_until([&] { return all_are_done(*everywhere, people); }, std::chrono::minutes(2)));
   const NextLives lives = live_on(*everywhere, people);
   const std::string seen = picture(*everywhere, people);
@@ -387,7 +392,8 @@ TEST_F(RetrySuite, AfterALostReplyThroughAnotherNode) {
   for (const Write& write : writes) {
     first[write.name] = ask_at(cluster_, cluster_.any_follower(leader), write);
     EXPECT_GT(position_in(first[write.name]), before) << first[write.name];
-    // What was refused did nothing that could be waited for; that it is remembered, the other nodes show.
+    // The refused write had no effect to wait for, so its position may be later. expect_first_results() still
+    // shows that its result is stored.
     EXPECT_TRUE(position_in(first[write.name]) < lives.position || write.name == kRefusedWrite)
         << "the second attempt was not remembered, but executed: " << first[write.name];
   }
@@ -395,8 +401,8 @@ TEST_F(RetrySuite, AfterALostReplyThroughAnotherNode) {
   expect_nothing_changed(people, lives, seen);
 }
 
-// J5: a send whose recipient was deleted since.
-TEST_F(RetrySuite, ASendWhoseRecipientWasDeletedSince) {
+// J5: the retry of a send returns the first result even if the recipient has been deleted since.
+TEST_F(RetrySuite, ReturnsFirstResultAfterRecipientIsDeleted) {
   const auto client = cluster_.client();
   const std::string ann = sign_up(*client, "ann");
   const std::string bob = sign_up(*client, "bob");
@@ -414,8 +420,8 @@ TEST_F(RetrySuite, ASendWhoseRecipientWasDeletedSince) {
   EXPECT_EQ(told(client->send_message(message)), first);
 }
 
-// J5: nothing is told about the first.
-TEST_F(RetrySuite, CreateAccountWithAnotherPasswordIsInvalid) {
+// J5: a retry with a different password must reveal nothing about the first result.
+TEST_F(RetrySuite, RejectsCreateAccountRetryWithDifferentPassword) {
   const auto client = cluster_.client();
   v1::CreateAccountRequest create;
   create.set_name("ann");
@@ -432,7 +438,7 @@ TEST_F(RetrySuite, CreateAccountWithAnotherPasswordIsInvalid) {
       std::holds_alternative<client::Done<v1::CreateAccountResponse>>(client->create_account(create)));
 }
 
-TEST_F(RetrySuite, TheSameIdForAnotherContentIsInvalid) {
+TEST_F(RetrySuite, RejectsReusedRequestIdWithDifferentContent) {
   const auto client = cluster_.client();
   client->set_token(sign_up(*client, "ann"));
   v1::SendMessageRequest message;

@@ -1,5 +1,5 @@
-// The rules of safety against real processes: docs/testing.md, J, the lines that need whole programs. Each
-// test names its line.
+// Tests those safety scenarios (section J of tests/scenarios.md) that need real processes. Each test's name
+// starts with its scenario id.
 #include <SQLiteCpp/SQLiteCpp.h>
 #include <fmt/format.h>
 #include <gmock/gmock.h>
@@ -26,8 +26,9 @@ using ::testing::HasSubstr;
 
 using Sent = client::Done<v1::SendMessageResponse>;
 
-// J1: A acknowledges X on {A, C}, B lags; C's disk is wiped and C starts again with the same command line.
-TEST(SafetySuite, J01_AWipedVoterDoesNotVoteAsItsOldSelf) {
+// J1: leader A commits message X on A and C while B is frozen. Then C is wiped and restarted with the same
+// command line. If C voted as its old incarnation, B could become leader and X would be lost.
+TEST(SafetySuite, J01_WipedVoterDoesNotVoteAsOldIncarnation) {
   Cluster cluster(3);
   const int a = cluster.wait_for_leader();
   const int b = cluster.all_but(a)[0];
@@ -42,7 +43,7 @@ TEST(SafetySuite, J01_AWipedVoterDoesNotVoteAsItsOldSelf) {
   cluster.stop(a, SIGKILL);
   cluster.thaw(b);
   cluster.start(c);
-  // C says that it waits, and B has no majority without its vote.
+  // C logs that it is waiting to be admitted, and B has no majority without C's vote.
   ASSERT_TRUE(wait_until([&] {
     return cluster.log(c).contains(fmt::format("a node {} is a member already", c));
   })) << cluster.log(c);
@@ -52,7 +53,7 @@ TEST(SafetySuite, J01_AWipedVoterDoesNotVoteAsItsOldSelf) {
   note.set_recipient("ann");
   note.set_body("Y");
   EXPECT_FALSE(std::holds_alternative<Sent>(there->send_message(note, {.timeout = std::chrono::seconds(6)})));
-  // With A back, X is there, and C is taken in as a new member that knows it.
+  // Once A is back, X is still there, and C is admitted as a new member and receives X.
   cluster.start(a);
   cluster.wait_for_leader_among({a, b});
   cluster.wait_for_leader();
@@ -63,8 +64,8 @@ TEST(SafetySuite, J01_AWipedVoterDoesNotVoteAsItsOldSelf) {
   }
 }
 
-// J1: one node missing: everybody waits, and says for whom.
-TEST(SafetySuite, J01_OneNodeMissingEverybodyWaitsAndSaysForWhom) {
+// J1: while one node is missing, the cluster does not bootstrap, and the log names the missing node.
+TEST(SafetySuite, J01_BootstrapWaitsForMissingNodeAndNamesIt) {
   Cluster cluster({.nodes = 3, .start_now = false});
   cluster.start(1);
   cluster.start(2);
@@ -74,8 +75,8 @@ TEST(SafetySuite, J01_OneNodeMissingEverybodyWaitsAndSaysForWhom) {
   cluster.wait_for_leader();
 }
 
-// J1: lists that differ are refused, and named: at both ends an operator reads which node has which list.
-TEST(SafetySuite, J01_ListsThatDifferAreRefused) {
+// J1: nodes with different --cluster lists refuse each other, and both sides log which node has which list.
+TEST(SafetySuite, J01_MismatchedClusterListsAreRefused) {
   Cluster cluster({.nodes = 3, .start_now = false});
   cluster.start(1);
   cluster.start(2);
@@ -84,14 +85,14 @@ TEST(SafetySuite, J01_ListsThatDifferAreRefused) {
   const std::string other_list = cluster.members_list({2, 3});
   const auto says = [&](int node, const std::string& what) { return cluster.log(node).contains(what); };
   for (const int node : {1, 2}) {
-    // The one that is called refuses, and its reason reaches the caller.
+    // The node that accepts the connection refuses it, and the connecting node receives the reason.
     const std::string refused = fmt::format(
         "the --cluster lists differ: node 3 has \"{}\", node {} has \"{}\"", other_list, node, list);
     EXPECT_TRUE(wait_until([&] { return says(node, "not taken in by node 3: " + refused); }))
         << cluster.log(node);
     EXPECT_TRUE(wait_until([&] { return says(3, "is refused: " + refused); })) << cluster.log(3);
   }
-  // Of several that refuse a node, it names one.
+  // If several nodes refuse a node, its log names only one of them.
   const auto says_by_whom = [&](int by) {
     return says(
         3, fmt::format("not taken in by node {0}: the --cluster lists differ: node {0} has \"{1}\", node 3 "
@@ -103,14 +104,14 @@ TEST(SafetySuite, J01_ListsThatDifferAreRefused) {
     EXPECT_TRUE(cluster.is_running(node)) << "node " << node;
     EXPECT_FALSE(says(node, " leads")) << cluster.log(node);
   }
-  // Started as it should be, it is taken in.
+  // With the correct list, node 3 is admitted.
   cluster.stop(3, SIGTERM);
   cluster.start(3);
   cluster.wait_for_leader();
 }
 
-// J4: logged out at one node, the token used at another in the next moment.
-TEST(SafetySuite, J04_ATokenThatWasLoggedOutIsRefusedEverywhereAtOnce) {
+// J4: a session is logged out at one node, and its token is used at another node immediately afterwards.
+TEST(SafetySuite, J04_LoggedOutTokenIsRefusedAtOnceOnOtherNodes) {
   Cluster cluster(3);
   cluster.wait_for_leader();
   const auto everywhere = cluster.client();
@@ -126,7 +127,7 @@ TEST(SafetySuite, J04_ATokenThatWasLoggedOutIsRefusedEverywhereAtOnce) {
     const auto there = cluster.client({1 + (round + 1) % 3});
     here->set_token(token);
     there->set_token(token);
-    // Good on another node at once (I).
+    // A new token is valid at once on another node (scenario I5).
     ASSERT_TRUE(there->list_messages({}).has_value());
     ASSERT_TRUE(std::holds_alternative<client::Done<v1::LogOutResponse>>(here->log_out({})));
     const auto read = there->list_messages({});
@@ -141,8 +142,8 @@ TEST(SafetySuite, J04_ATokenThatWasLoggedOutIsRefusedEverywhereAtOnce) {
   }
 }
 
-// J4: two changes of one password racing each other: one winner.
-TEST(SafetySuite, J04_TwoChangesOfAPasswordHaveOneWinner) {
+// J4: of several concurrent changes of one password, exactly one succeeds.
+TEST(SafetySuite, J04_OnlyOneConcurrentPasswordChangeSucceeds) {
   Cluster cluster(3);
   cluster.wait_for_leader();
   const auto everywhere = cluster.client();
@@ -178,9 +179,9 @@ TEST(SafetySuite, J04_TwoChangesOfAPasswordHaveOneWinner) {
   }
 }
 
-// J4: log-ins with the old password racing its change: whatever they opened is ended once the change is done,
-// and afterwards the old password opens nothing.
-TEST(SafetySuite, J04_ALogInRacingAChangeOfPasswordOpensNothingThatLasts) {
+// J4: logins with the old password race with a password change. Once the change is done, all sessions that
+// they opened must be invalid, and the old password must be refused.
+TEST(SafetySuite, J04_LoginRacingPasswordChangeLeavesNoValidSession) {
   Cluster cluster(3);
   cluster.wait_for_leader();
   const auto everywhere = cluster.client();
@@ -189,7 +190,7 @@ TEST(SafetySuite, J04_ALogInRacingAChangeOfPasswordOpensNothingThatLasts) {
     log_in.set_name(fmt::format("ann{}", round));
     log_in.set_password("correct horse");
     const std::string token = sign_up(*everywhere, log_in.name());
-    std::vector<std::vector<std::string>> opened(3);  // tokens, by node
+    std::vector<std::vector<std::string>> opened(3);  // The tokens that the logins returned, for each node.
     std::atomic<int> tries = 0;
     std::atomic<bool> is_changed = false;
     {
@@ -198,14 +199,14 @@ TEST(SafetySuite, J04_ALogInRacingAChangeOfPasswordOpensNothingThatLasts) {
         racers.emplace_back([&, racer] {
           const auto client = cluster.client({static_cast<int>(racer) + 1});
           bool was_changed = false;
-          // Far fewer than 20 in all: the changer's own session must not go as the oldest, and a log-in that
-          // the client tries again may open two.
+          // Stay well below the limit of 20 sessions per account. Otherwise the session that changes the
+          // password would be evicted as the oldest. A login that the client retries may open two sessions.
           for (int number = 1; !was_changed; ++number) {
             if (number > 3) {
               EXPECT_TRUE(wait_until([&] { return is_changed.load(); }, std::chrono::minutes(2)));
             }
-            was_changed =
-                is_changed || number > 3;  // then this is the last try, begun after the change was done
+            // Once `was_changed` is set, this is the last try, and it starts after the change is done.
+            was_changed = is_changed || number > 3;
             const auto outcome = client->log_in(log_in);
             const auto* const done = std::get_if<client::Done<v1::LogInResponse>>(&outcome);
             EXPECT_FALSE(was_changed && done != nullptr) << "the old password opened a session";
@@ -244,13 +245,14 @@ TEST(SafetySuite, J04_ALogInRacingAChangeOfPasswordOpensNothingThatLasts) {
   }
 }
 
-// By then, as this node has applied it, the account deleted at `deleted_at` has left nothing.
+// Waits until `node` has swept all messages of the account that was deleted at position `deleted_at`, and
+// returns the node's applied position at that time.
 std::uint64_t position_without_rows(const Cluster& cluster, int node, std::uint64_t deleted_at) {
   SQLite::Database state((cluster.data_folder(node) / "state.db").string(), SQLite::OPEN_READONLY, 10'000);
   std::uint64_t swept_at = 0;
   EXPECT_TRUE(wait_until(
       [&] {
-        // In one statement: of one moment.
+        // A single statement reads both values from the same read snapshot.
         SQLite::Statement look(state,
                                "SELECT (SELECT applied FROM state), "
                                "(SELECT count(*) FROM message WHERE body = 'to be deleted')");
@@ -262,8 +264,8 @@ std::uint64_t position_without_rows(const Cluster& cluster, int node, std::uint6
   return swept_at;
 }
 
-// Fills an account's inbox, deletes it, and returns how many sends of others were done between the steps in
-// which its rows go.
+// Fills an account's inbox and deletes the account. Returns how many messages other users sent between the
+// deletion and the end of the sweep.
 std::uint64_t sends_while_an_account_is_swept(Cluster& cluster, const std::string& dan, int round) {
   constexpr int kSenders = 16;
   constexpr int kMessages = 4'000;
@@ -308,27 +310,29 @@ std::uint64_t sends_while_an_account_is_swept(Cluster& cluster, const std::strin
       }));
   fmt::print("{} messages were deleted within {} entries, {} of them sends of others\n", kMessages,
              swept_at - deleted_at, meanwhile);
-  // At least so many entries; what the talk sent meanwhile does not count.
+  // The sweep needs at least this many entries, not counting the workload's sends.
   EXPECT_GE(swept_at - deleted_at - meanwhile, std::uint64_t{kMessages / kRowsOfACommand});
   return meanwhile;
 }
 
-// J9: an account with many received messages is deleted: they are gone for both parties at once, the rows go
-// in steps of at most 500, and others' sends go on in between.
-TEST(SafetySuite, J09_AnAccountWithManyMessagesIsDeletedInSteps) {
+// J9: when an account with many received messages is deleted, the messages disappear for both sides at once.
+// Their rows are swept in steps of at most 500, and other users' sends continue between the steps.
+TEST(SafetySuite, J09_AccountWithManyMessagesIsDeletedInSteps) {
   Cluster cluster(3);
   cluster.wait_for_leader();
   const std::string dan = sign_up(*cluster.client(), "dan");
   bool others_went_on = false;
-  // The steps are few: on a busy machine they can be done before anybody else gets to send.
+  // The sweep has few steps, and on a busy machine it can finish before another send arrives. So try several
+  // times.
   for (int round = 1; round <= 4 && !others_went_on && !HasFailure(); ++round) {
     others_went_on = sends_while_an_account_is_swept(cluster, dan, round) > 0;
   }
   EXPECT_TRUE(others_went_on);
 }
 
-// J17: one flipped bit in the middle of the log: the node stops, and names the file. The others go on.
-TEST(SafetySuite, J17_AFlippedBitInTheLogStopsTheNodeWhichNamesTheFile) {
+// J17: a flipped bit in the middle of the log stops the node, which logs the damaged file's name. The other
+// nodes continue.
+TEST(SafetySuite, J17_FlippedBitInLogStopsNodeAndNamesFile) {
   Cluster cluster(3);
   const int leader = cluster.wait_for_leader();
   const auto client = cluster.client();
@@ -362,8 +366,8 @@ TEST(SafetySuite, J17_AFlippedBitInTheLogStopsTheNodeWhichNamesTheFile) {
   EXPECT_NE(send_note(*client, "ann", "the others go on"), 0U);
 }
 
-// J20: all addresses change between a stop and a start: the cluster meets again and finds every message.
-TEST(SafetySuite, J20_AllAddressesChangeAndEveryMessageIsFound) {
+// J20: all addresses change between a stop and a start. The nodes must reconnect and keep every message.
+TEST(SafetySuite, J20_ClusterKeepsAllMessagesWhenAllAddressesChange) {
   Cluster cluster(5);
   cluster.wait_for_leader();
   const std::string ann = sign_up(*cluster.client(), "ann");

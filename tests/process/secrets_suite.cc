@@ -1,5 +1,5 @@
-// No secret at rest: no password and no token, as text or as bytes, in any file under the data folders or in
-// any log; and nothing there that other users can read.
+// Checks that no password or token appears, as text or as raw bytes, in any data file or log of a cluster,
+// and that other users of the machine cannot access the data folders.
 #include <fmt/format.h>
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -27,7 +27,7 @@ std::string read_file(const std::filesystem::path& path) {
   return text.str();
 }
 
-// base64url without padding.
+// Decodes unpadded base64url. Returns an empty string if `text` is invalid.
 std::string decoded(const std::string& text) {
   static constexpr std::string_view kAlphabet =
       "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
@@ -51,7 +51,7 @@ std::string decoded(const std::string& text) {
 
 class SecretsSuite : public ::testing::Test {
  protected:
-  // What is looked for, and what it is.
+  // Registers a secret to search for, with a description for the failure message.
   void add_secret(const std::string& what, const std::string& secret) { secrets_[secret] = what; }
   void add_token(const std::string& what, const std::string& token) {
     add_secret(what, token);
@@ -61,7 +61,7 @@ class SecretsSuite : public ::testing::Test {
     add_secret(what + ", in hexadecimal", base::to_hex(bytes.substr(0, 32)));
   }
 
-  // Where `needle` is, among the files of all nodes.
+  // Returns the data files and logs, of all nodes, that contain `needle`.
   [[nodiscard]] std::vector<std::string> files_with(const std::string& needle) const {
     std::vector<std::string> found;
     for (const auto& entry : std::filesystem::recursive_directory_iterator(cluster_.folder())) {
@@ -76,7 +76,7 @@ class SecretsSuite : public ::testing::Test {
     for (const auto& [secret, what] : secrets_) {
       EXPECT_THAT(files_with(secret), ::testing::IsEmpty()) << what;
     }
-    // The search finds what is there.
+    // Check that the search works: it must find a message body.
     EXPECT_THAT(files_with("a body that may be found"), ::testing::Not(::testing::IsEmpty()));
   }
 
@@ -90,7 +90,7 @@ class SecretsSuite : public ::testing::Test {
       for (const auto& path : paths) {
         struct stat status{};
         if (::lstat(path.c_str(), &status) != 0) {
-          EXPECT_EQ(errno, ENOENT) << path;  // the node removed or renamed it since it was listed
+          EXPECT_EQ(errno, ENOENT) << path;  // The node removed or renamed the file after it was listed.
           continue;
         }
         EXPECT_EQ(status.st_mode & 077U, 0U) << path << fmt::format(" has mode {:o}", status.st_mode & 0777U);
@@ -104,7 +104,7 @@ class SecretsSuite : public ::testing::Test {
   std::map<std::string, std::string> secrets_;
 };
 
-TEST_F(SecretsSuite, NoPasswordAndNoTokenInAnyFileOrLog) {
+TEST_F(SecretsSuite, NoFileOrLogContainsPasswordOrToken) {
   cluster_.wait_for_leader();
   const auto api = grpc_api(cluster_, {});
   const World world{.api = api.get()};
@@ -131,14 +131,14 @@ TEST_F(SecretsSuite, NoPasswordAndNoTokenInAnyFileOrLog) {
   add_secret("a malformed token", there->token());
   EXPECT_FALSE(there->list_messages({}).has_value());
 
-  expect_no_secret();  // while they run
+  expect_no_secret();  // Check while the nodes are running, and again after they stop.
   expect_closed_to_others();
   cluster_.stop_all(SIGTERM);
   expect_no_secret();
   expect_closed_to_others();
 }
 
-TEST_F(SecretsSuite, NothingIsOpenToOthersWhateverTheUmask) {
+TEST_F(SecretsSuite, DataIsPrivateEvenWithPermissiveUmask) {
   cluster_.wait_for_leader();
   cluster_.stop_all(SIGTERM);
   for (const int node : cluster_.ids()) {

@@ -1,6 +1,6 @@
-// Five nodes on five machines (network namespaces), one of them behind a gateway that forwards its ports. The
-// leader's link is cut: the majority goes on, the old leader acknowledges nothing; after healing, what it did
-// not acknowledge is gone or was applied exactly once.
+// Tests network partitions with five nodes in separate network namespaces, one of them behind a NAT gateway.
+// When the leader is cut off, the majority must continue and the old leader must acknowledge nothing. After
+// the partition heals, each unacknowledged write must be either absent or applied exactly once.
 #include <fmt/format.h>
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -58,7 +58,7 @@ class SeveralMachinesSuite : public ::testing::Test {
   Cluster cluster_{network_.cluster_options()};
 };
 
-TEST_F(SeveralMachinesSuite, EveryNodeServesTheOneBehindTheGatewayToo) {
+TEST_F(SeveralMachinesSuite, AllNodesServeClientsIncludingNodeBehindGateway) {
   cluster_.wait_for_leader();
   const auto everywhere = cluster_.client();
   const std::string ann = sign_up(*everywhere, "ann");
@@ -72,7 +72,7 @@ TEST_F(SeveralMachinesSuite, EveryNodeServesTheOneBehindTheGatewayToo) {
         << "node " << node;
   }
   EXPECT_EQ(inbox_of(cluster_, {kMachines}, ann).size(), 5U);
-  // Each announces its addresses in the log, so that every node tells clients of all.
+  // Each node announces its addresses in the log, so any node can report the addresses of all nodes.
   std::map<int, std::string> told;
   std::map<int, std::string> advertised;
   for (const int node : cluster_.ids()) {
@@ -95,14 +95,15 @@ std::vector<Acknowledged> of_ann(const std::vector<Acknowledged>& inbox) {
   return sent;
 }
 
-// What eve was told of her writes.
+// The outcomes of eve's writes that were not acknowledged.
 struct Told {
-  std::map<std::string, std::string> request_ids;  // outcome unknown, by body
-  std::vector<std::string> refused;                // bodies
+  // The request id of each write with an unknown outcome, keyed by message body.
+  std::map<std::string, std::string> request_ids;
+  std::vector<std::string> refused;  // The bodies of the refused writes.
 };
 
-// Eve writes to herself through one node, one after the other: whenever its link is cut, one is under way,
-// and nobody can tell what became of it.
+// Sends messages from eve to herself through one node, one after another, until a write has an unknown
+// outcome. This keeps a write in flight at the moment when the node is cut off.
 class WritesUnderWay {
  public:
   WritesUnderWay(const Cluster& cluster, int node, std::string name, const std::string& token)
@@ -112,12 +113,12 @@ class WritesUnderWay {
   }
 
   [[nodiscard]] int done() const { return done_; }
-  // Gives up the one under way.
+  // Cancels the write in flight and stops the thread.
   void finish() {
     thread_.request_stop();
     thread_.join();
   }
-  [[nodiscard]] const Told& told() const { return told_; }  // after finish()
+  [[nodiscard]] const Told& told() const { return told_; }  // Call only after finish().
 
  private:
   void run(const std::stop_token& stop) {
@@ -159,7 +160,7 @@ void send_to_a_leader_without_followers(CliRunner& eve, const std::string& name,
   }
 }
 
-TEST_F(SeveralMachinesSuite, ALeaderThatIsCutOffAcknowledgesNothing) {
+TEST_F(SeveralMachinesSuite, PartitionedLeaderAcknowledgesNothing) {
   cluster_.wait_for_leader();
   const std::string token = sign_up(*cluster_.client(), "eve");
   CliRunner eve(cluster_.servers());
@@ -171,16 +172,17 @@ TEST_F(SeveralMachinesSuite, ALeaderThatIsCutOffAcknowledgesNothing) {
     WritesUnderWay under_way(cluster_, leader, fmt::format("under way {}", round), token);
     ASSERT_TRUE(wait_until([&] { return under_way.done() > 0; }));
     network_.cut(leader);
-    // On the leader's own machine, at once: it does not know yet, unless the machine is busy.
+    // Write at once from the leader's own machine. Unless the host is busy, the leader has not noticed the
+    // partition yet.
     eve.set_wrapper(network_.on(leader));
     eve.set_servers(to_string(network_.own_addresses(leader).client));
     send_to_a_leader_without_followers(eve, fmt::format("cut {}", round), told);
-    // It does not answer a linearizable read; a stale one says how old it is.
+    // The isolated node must fail a linearizable read, but answer a stale read and report its age.
     EXPECT_EQ(eve.run({"inbox", "--timeout", "4"}).exit_code, 3);
     const auto stale = eve.run({"inbox", "--stale"});
     EXPECT_EQ(stale.exit_code, 0) << stale.err;
     EXPECT_THAT(stale.err, HasSubstr("ms old"));
-    // The majority goes on.
+    // The majority elects a new leader and keeps accepting writes.
     cluster_.wait_for_leader_among(all_but(leader));
     talk.wait_for_more(20);
     under_way.finish();
@@ -194,7 +196,7 @@ TEST_F(SeveralMachinesSuite, ALeaderThatIsCutOffAcknowledgesNothing) {
   EXPECT_THAT(talk.complaints(), IsEmpty());
   fmt::print("{} messages acknowledged; longest gap {} ms; {} outcomes unknown\n", talk.acknowledged().size(),
              talk.longest_gap().count(), told.request_ids.size());
-  EXPECT_LT(talk.longest_gap(), std::chrono::seconds(30));  // other tests run beside it
+  EXPECT_LT(talk.longest_gap(), std::chrono::seconds(30));  // Generous, because other tests run concurrently.
 
   const auto before = counted({}, token);
   for (const auto& [body, count] : before) {
@@ -204,7 +206,7 @@ TEST_F(SeveralMachinesSuite, ALeaderThatIsCutOffAcknowledgesNothing) {
     EXPECT_FALSE(before.contains(body)) << body << " was refused, and has happened";
   }
   ASSERT_THAT(told.request_ids, Not(IsEmpty()));
-  // Whoever asks again learns what became of it, and it is there once.
+  // A retry with the same request id resolves each unknown outcome, and the message then exists exactly once.
   eve.set_wrapper({});
   eve.set_servers(cluster_.servers());
   for (const auto& [body, request_id] : told.request_ids) {
@@ -221,9 +223,10 @@ TEST_F(SeveralMachinesSuite, ALeaderThatIsCutOffAcknowledgesNothing) {
   EXPECT_EQ(of_ann(first), talk.acknowledged());
 }
 
-// J10: a follower whose link comes and goes deposes nobody, nor does one that gets no time for a while. A
-// machine so busy that the leader itself loses its followers is no bug: then the same is tried again.
-TEST_F(SeveralMachinesSuite, J10_AFlakyLinkToOneFollowerAndAStarvedOneDeposeNobody) {
+// J10: a follower must not depose the leader when its link goes down and up, or when it is frozen for a
+// while. On a very busy machine the leader can legitimately lose its followers, so the test makes several
+// attempts.
+TEST_F(SeveralMachinesSuite, J10_FlakyOrFrozenFollowerDoesNotDeposeLeader) {
   const auto times_leaderless = [&](int node) {
     const std::string log = cluster_.log(node);
     const std::regex pattern("no leader");

@@ -1,5 +1,5 @@
-// SmallDisk: a file system of a few MiB for a node's data. Needs root: without it the test fails. Owned by: a
-// test; outlives the node.
+// SmallDisk mounts a small tmpfs as a node's data folder, so that a test can fill the disk or make it
+// read-only. It must outlive the node. Requires root, and aborts the test without it.
 #pragma once
 
 #include <cstdint>
@@ -7,21 +7,25 @@
 
 namespace parley::testing {
 
-// Whether the log has one of its own, which does not run full.
+// Whether the log gets a separate file system, which SmallDisk::fill() does not fill.
 enum class LogDisk : std::uint8_t { apart, shared };
 
 class SmallDisk {
  public:
-  // Mounted at `data_folder`, and at the folder of the log in it if that is apart; both are made.
+  // Creates `data_folder` and mounts a tmpfs on it. With LogDisk::separate, also does so for the log's
+  // folder.
   explicit SmallDisk(std::filesystem::path data_folder, LogDisk log = LogDisk::apart);
   ~SmallDisk();
   SmallDisk(const SmallDisk&) = delete;
   SmallDisk& operator=(const SmallDisk&) = delete;
 
-  // Takes all the room beside the node's files but so much, and what becomes free later is not much.
+  // Writes a filler file until at most `left_bytes` are free. The node can later regain only the little space
+  // that its own files release.
   void fill(std::uint64_t left_bytes = 0);
+  // Deletes the filler file.
   void make_room();
-  // As a kernel does after an error of the disk. Nobody may have a file open for writing.
+  // Remounts the file system read-only, as the kernel does after a disk error, or writable again. No file may
+  // be open for writing.
   void set_read_only(bool is_read_only);
 
  private:

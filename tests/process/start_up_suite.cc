@@ -1,5 +1,5 @@
-// Mistakes at the start of a node: beside a running one, with another one's folder. Nothing is changed, and
-// what was wrong is named.
+// Tests how a node starts, mostly after an operator's mistake such as using the folder of a running node or
+// of another node. parleyd must leave the data unchanged and explain the mistake.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 #include <sys/wait.h>
@@ -31,7 +31,8 @@ enum class Ports : std::uint8_t { its_own, others };
 
 class StartUpSuite : public ::testing::Test {
  protected:
-  // A second parleyd that says it is `node`, on the folder of `owner`. It has to end by itself; what it said.
+  // Starts a second parleyd with the id `node` on the data folder of node `owner`. Expects it to exit with
+  // code 1, and returns its output.
   std::string fails_to_start(int node, int owner, Ports ports, const std::vector<std::string>& more = {}) {
     std::vector<std::string> command = {program("parleyd").string(),
                                         "--id",
@@ -63,7 +64,7 @@ class StartUpSuite : public ::testing::Test {
   int starts_ = 0;
 };
 
-TEST_F(StartUpSuite, BesideARunningNodeNothingIsChangedNotEvenByReset) {
+TEST_F(StartUpSuite, SecondProcessOnFolderInUseChangesNothingEvenWithReset) {
   cluster_.wait_for_leader();
   const auto client = cluster_.client();
   const std::string ann = sign_up(*client, "ann");
@@ -88,7 +89,7 @@ TEST_F(StartUpSuite, BesideARunningNodeNothingIsChangedNotEvenByReset) {
   }
 }
 
-TEST_F(StartUpSuite, AFolderThatIsAnotherNodesIsRefusedByName) {
+TEST_F(StartUpSuite, RefusesFolderOfAnotherNodeAndNamesItsOwner) {
   cluster_.wait_for_leader();
   const auto client = cluster_.client();
   const std::string ann = sign_up(*client, "ann");
@@ -103,8 +104,8 @@ TEST_F(StartUpSuite, AFolderThatIsAnotherNodesIsRefusedByName) {
   EXPECT_NE(send_note(*client, "ann", "all is well"), 0U);
 }
 
-// Tools wait for "ready: ": it is said once there is a cluster.
-TEST(StartUp, ANodeIsReadyOnceItsClusterIsFoundedAndNamesTheOthersUntilThen) {
+// Tools wait for the log line "ready: ", so a node must not log it before the cluster is bootstrapped.
+TEST(StartUp, LogsMissingNodesUntilBootstrapAndThenReady) {
   Cluster cluster({.nodes = 3, .start_now = false});
   cluster.start(1);
   ASSERT_TRUE(wait_until([&] { return cluster.log(1).contains("listening: node 1 with its data in "); }));
@@ -120,8 +121,8 @@ TEST(StartUp, ANodeIsReadyOnceItsClusterIsFoundedAndNamesTheOthersUntilThen) {
   cluster.stop_all(SIGTERM);
 }
 
-TEST(StartUp, AnAddressWhereNoNodeCanAnswerIsTold) {
-  Cluster alone(1);  // its other ports are those of nodes that do not exist
+TEST(StartUp, LogsPeerAddressThatIsClientPortOrUnresolvable) {
+  Cluster alone(1);  // Its client and HTTP ports are listed below as the peer addresses of nodes 6 and 7.
   const std::string client = base::to_string(alone.listening(1).at(0));
   const std::string http = base::to_string(alone.listening(1).at(2));
   const std::string own = "127.0.0.1:" + std::to_string(free_port());
@@ -139,7 +140,7 @@ TEST(StartUp, AnAddressWhereNoNodeCanAnswerIsTold) {
   }
 }
 
-TEST(StartUp, ANodeThatWasTriedAloneIsNotStartedWithOthers) {
+TEST(StartUp, RefusesSingleNodeFolderWithLargerClusterList) {
   Cluster alone(1);
   const auto client = alone.client();
   const std::string ann = sign_up(*client, "ann");
@@ -153,7 +154,7 @@ TEST(StartUp, ANodeThatWasTriedAloneIsNotStartedWithOthers) {
   EXPECT_TRUE(second.wait_for_end(std::chrono::minutes(1))) << "it runs";
   EXPECT_EQ(WEXITSTATUS(second.status()), 1);
   EXPECT_THAT(text_of(said), HasSubstr("belongs to a cluster of one, node 1"));
-  alone.start(1);  // as before, with a list of itself
+  alone.start(1);  // The node still starts with its original --cluster list.
   client->set_token(ann);
   EXPECT_NE(send_note(*client, "ann", "still here"), 0U);
 }

@@ -81,7 +81,8 @@ void Talk::send_one(std::uint64_t number) {
   }
   acknowledged_.push_back({.id = done->answer.message().id(), .body = request.body()});
   ++count_;
-  // Linearizable: whoever asks after the answer, wherever, sees it.
+  // Reads are linearizable, so a read that starts after the acknowledgement must see the message, at any
+  // node.
   v1::ListMessagesRequest newest;
   newest.set_newest_first(true);
   newest.set_page_size(1);

@@ -1,6 +1,9 @@
-// Talk: one person who sends numbered messages to another, each after the answer to the one before, while
-// nodes are killed. It keeps what was acknowledged, and how long the longest wait for an answer was. Owned
-// by: a test. It has a thread of its own.
+// SendWorkload generates traffic while a test injects faults. On a background thread, one account sends
+// numbered messages to another, one at a time. After each send, the recipient reads its newest message to
+// check that the read is linearizable. The workload records the acknowledged messages and the longest time
+// that one send and read took.
+//
+// This header also declares small helpers that sign up, send a message and read an inbox.
 #pragma once
 
 #include <atomic>
@@ -23,29 +26,30 @@ struct Acknowledged {
   bool operator==(const Acknowledged&) const = default;
 };
 
-// Of a GoogleTest failure message.
+// Prints the message in GoogleTest's failure output.
 void PrintTo(const Acknowledged& message, std::ostream* out);
 
 class Talk {
  public:
-  // Registers both. `names` are unique in the cluster.
+  // Creates both accounts and starts sending. The names must not exist in the cluster yet.
   Talk(const Cluster& cluster, const std::string& sender, const std::string& recipient);
   Talk(std::unique_ptr<client::Client> sending, std::unique_ptr<client::Client> reading,
        const std::string& sender, const std::string& recipient);
-  ~Talk();  // as finish()
+  ~Talk();  // Calls finish().
   Talk(const Talk&) = delete;
   Talk& operator=(const Talk&) = delete;
 
+  // Returns the number of messages acknowledged so far.
   [[nodiscard]] std::uint64_t count() const { return count_.load(); }
-  // Waits for so many more acknowledged messages; fails the test after two minutes.
+  // Waits until `more` further messages are acknowledged. Fails the test after two minutes.
   void wait_for_more(std::uint64_t more) const;
-  // Ends after the message under way.
+  // Completes the current send and stops the thread.
   void finish();
 
-  // After finish().
+  // The next three accessors may be called only after finish().
   [[nodiscard]] const std::vector<Acknowledged>& acknowledged() const { return acknowledged_; }
   [[nodiscard]] std::chrono::milliseconds longest_gap() const { return longest_gap_; }
-  // What did not end as "done", and what was read that should not have been.
+  // Describes each send that did not succeed, and each read that failed or returned the wrong message.
   [[nodiscard]] const std::vector<std::string>& complaints() const { return complaints_; }
 
   [[nodiscard]] const std::string& sender_token() const { return sender_token_; }
@@ -67,13 +71,14 @@ class Talk {
   std::jthread thread_;
 };
 
-// The token of a new account.
+// Creates an account with the password "correct horse" and returns its session token.
 [[nodiscard]] std::string sign_up(client::Client& client, const std::string& name);
 
-// The position at which it was acknowledged; 0: it was not.
+// Sends a message. Returns its position, or 0 if the send was not acknowledged.
 [[nodiscard]] std::uint64_t send_note(client::Client& client, const std::string& to, const std::string& body);
 
-// Everything that `token`'s account has received from everybody, as these nodes tell it.
+// Returns all messages that an account has received, oldest first. The second overload reads the inbox of
+// `token`'s account through `nodes`.
 [[nodiscard]] std::vector<Acknowledged> inbox_of(client::Client& client);
 [[nodiscard]] std::vector<Acknowledged> inbox_of(const Cluster& cluster, const std::vector<int>& nodes,
                                                  const std::string& token);

@@ -1,5 +1,5 @@
-// A team's day: rooms, profiles, changed messages, search, files. Each write is asked twice, as after a lost
-// reply.
+// The API test case for team features: rooms, profiles, edits, search and files. Each write that has a
+// request id is sent twice, as after a lost reply, and must return the same result both times.
 #include <fmt/format.h>
 #include <google/protobuf/text_format.h>
 
@@ -105,6 +105,7 @@ class Team {
     return std::unique_ptr<Message>(
         google::protobuf::MessageFactory::generated_factory()->GetPrototype(type)->New());
   }
+  // Replaces each placeholder in `text`, such as "$room", with its value.
   [[nodiscard]] std::string filled(std::string text) const {
     for (const auto& [word, value] : words_) {
       while (text.contains(word)) {
@@ -113,8 +114,9 @@ class Team {
     }
     return text;
   }
-  // In protobuf's text form; `expected` is looked for in the answer, or the reason of its error. Returns the
-  // position.
+  // Calls `method` as `user`. `fields` is the request in protobuf's text format. The regular expression
+  // `expected` must match the response in text format, or the error's reason if the call fails. Returns the
+  // position of a write, or an empty string for a read and for WriteFile.
   std::string ask(const Person& who, const std::string& method, const std::string& fields,
                   const std::string& expected = "position: ") {
     const auto request = make(method + "Request");

@@ -1,5 +1,5 @@
-// A watch that moves to a different node at each reconnect, while leaders are being killed, shows every
-// message once, in order; also at a node that lags behind the watch's position.
+// Tests watches against real nodes. A watch must deliver every message once and in order, even if it
+// reconnects to a different node each time, leaders are killed, and a node lags behind the watch's position.
 #include <fmt/format.h>
 #include <gmock/gmock.h>
 #include <grpcpp/client_context.h>
@@ -32,10 +32,11 @@ using ::testing::IsEmpty;
 
 struct Connected {
   std::string server;
-  std::uint64_t position = 0;       // where its stream begins
-  std::size_t messages_before = 0;  // seen when it began
+  std::uint64_t position = 0;       // The position at which the stream starts.
+  std::size_t messages_before = 0;  // How many messages the watch had received before this connection.
 };
 
+// Records everything that a watch reports. Thread-safe.
 class Seen final : public client::WatchHandler {
  public:
   void on_connected(const std::string& server, std::uint64_t position) override {
@@ -71,12 +72,12 @@ class Seen final : public client::WatchHandler {
     const std::scoped_lock lock(mutex_);
     return connections_;
   }
-  // Of the present connection.
+  // Returns the number of heartbeats on the current connection.
   [[nodiscard]] int heartbeats() const {
     const std::scoped_lock lock(mutex_);
     return heartbeats_;
   }
-  // How many messages came over this connection, so far or before it was left.
+  // Returns the number of messages received over the connection with this index.
   [[nodiscard]] std::size_t messages_over(std::size_t connection) const {
     const std::scoped_lock lock(mutex_);
     const bool is_left = connection + 1 < connections_.size();
@@ -87,7 +88,7 @@ class Seen final : public client::WatchHandler {
     const std::scoped_lock lock(mutex_);
     return complaints_;
   }
-  // The reasons for which nodes were left.
+  // Returns the error reason for each time that the watch gave up on a node.
   [[nodiscard]] std::vector<std::string> troubles() const {
     const std::scoped_lock lock(mutex_);
     return troubles_;
@@ -130,8 +131,8 @@ std::uint64_t applied_at(Cluster& cluster, int node) {
   return status.value_or(v1::GetStatusResponse()).applied_index();
 }
 
-// A watch, and five nodes of which one at a time can be made to lag: while its disk stands still it stores
-// nothing and so applies nothing, and its clients reach it as before.
+// Runs a watch against five nodes, any of which the test can make lag by stalling its log syncs. A stalled
+// node stores no entries and therefore applies none, but clients can still reach it.
 class MovingWatch : public ::testing::Test {
  protected:
   void SetUp() override {
@@ -147,7 +148,7 @@ class MovingWatch : public ::testing::Test {
     faults_[static_cast<std::size_t>(node - 1)].set_log_sync(sync);
   }
 
-  // A follower that the watch is not at.
+  // Returns a follower to which the watch is not connected.
   [[nodiscard]] int elsewhere(int leader) const {
     for (const int node : cluster_.all_but(leader)) {
       if (address(node) != seen_.connections().back().server) {
@@ -157,23 +158,23 @@ class MovingWatch : public ::testing::Test {
     return 0;
   }
 
-  // False: it did not connect to another node.
+  // Makes the watch reconnect to another node. Returns false if it does not connect in time.
   [[nodiscard]] bool move() {
     const std::size_t connections = seen_.connections().size();
     watch_->move();
     return seen_.wait_for_connections(connections + 1);
   }
 
-  // From here on `node` lags, and the watch is ahead of it.
+  // Stalls the node's log, so that the node falls behind the watch from now on.
   void make_lag(int node) {
     set_log_sync(node, LogSync::stalls);
     ASSERT_TRUE(wait_until([&] { return faults_[static_cast<std::size_t>(node - 1)].is_stalled(); }));
   }
 
-  // Moves the watch until it is at `node`, which has not applied what the watch has seen; and stays until it
-  // was told there more than once that there is nothing, or has left.
+  // Moves the watch to `node`, which has not applied all that the watch has received. Then waits until the
+  // node has sent two heartbeats or the watch has left it, and checks that the node sent no messages.
   void visit_lagging(int node) {
-    // None of these is in a batch that was begun before the disk stood still.
+    // Wait for messages that cannot be part of a batch that was started before the disk stalled.
     ASSERT_TRUE(seen_.wait_for_messages(talk_->count() + 3));
     bool is_there = false;
     for (int moves = 0; moves < 20 && !is_there; ++moves) {
@@ -184,7 +185,7 @@ class MovingWatch : public ::testing::Test {
     const auto connections = seen_.connections();
     std::size_t visit = connections.size() - 1;
     while (connections[visit].server != address(node)) {
-      --visit;  // left already
+      --visit;  // The watch has already left the node.
     }
     ASSERT_LT(applied_at(cluster_, node), connections[visit].position) << "it is behind the watch";
     EXPECT_TRUE(wait_until(
@@ -201,13 +202,14 @@ class MovingWatch : public ::testing::Test {
   std::optional<client::Watch> watch_;
 };
 
-TEST_F(MovingWatch, MovesFromNodeToNodeThroughTenFailovers) {
+TEST_F(MovingWatch, DeliversEachMessageOnceThroughTenFailovers) {
   for (int round = 0; round < 10; ++round) {
     SCOPED_TRACE(fmt::format("round {}", round));
     const int leader = cluster_.wait_for_leader();
     int lagging = 0;
     if (round % 2 == 1) {
-      // Not where the leader takes it with it: the first that it then came to might be the one that lags.
+      // First move the watch off the leader. Otherwise killing the leader would disconnect the watch, which
+      // might then reconnect to the lagging node too early.
       ASSERT_TRUE(seen_.connections().back().server != address(leader) || move());
       lagging = elsewhere(leader);
       make_lag(lagging);
@@ -222,7 +224,7 @@ TEST_F(MovingWatch, MovesFromNodeToNodeThroughTenFailovers) {
     } else {
       EXPECT_TRUE(move());
     }
-    // It goes on, there or elsewhere.
+    // The watch keeps receiving messages, from this node or another.
     EXPECT_TRUE(seen_.wait_for_messages(talk_->count() + 20));
     cluster_.start(leader);
   }
@@ -242,8 +244,9 @@ TEST_F(MovingWatch, MovesFromNodeToNodeThroughTenFailovers) {
   fmt::print("{} messages over {} connections\n", talk_->acknowledged().size(), connections.size());
 }
 
-// Its clients reach it, and it sends them heartbeats: they leave it by what these say.
-TEST(WatchSuite, ANodeThatIsCutOffFromTheOthersIsLeft) {
+// A node that is cut off from its peers still sends heartbeats to its watchers. The client must detect the
+// partition from the content of those heartbeats, and switch to another node.
+TEST(WatchSuite, WatchLeavesNodeThatIsCutOffFromPeers) {
   Network network(3);
   Cluster cluster(network.cluster_options());
   for (const bool leads : {false, true}) {
@@ -266,7 +269,7 @@ TEST(WatchSuite, ANodeThatIsCutOffFromTheOthersIsLeft) {
     EXPECT_THAT(seen.troubles(), ElementsAre("CUT_OFF"));
     talk.wait_for_more(20);
     talk.finish();
-    // What was sent on the other side is seen, before this one is back.
+    // The watch receives the messages that the majority committed, before the partition heals.
     EXPECT_TRUE(seen.wait_for_message(talk.acknowledged().back().id));
     EXPECT_EQ(seen.messages(), talk.acknowledged());
     EXPECT_THAT(seen.complaints(), IsEmpty());
@@ -275,7 +278,7 @@ TEST(WatchSuite, ANodeThatIsCutOffFromTheOthersIsLeft) {
   }
 }
 
-// A watch as the node itself tells it: the client library would drop what is old or comes twice.
+// Reads a Watch stream directly over gRPC. The client library would hide old or duplicate events.
 class NodeStream {
  public:
   NodeStream(const Cluster& cluster, int node, const std::string& token, std::uint64_t after)
@@ -327,7 +330,7 @@ std::vector<Acknowledged> messages_in(const std::vector<v1::WatchResponse>& told
   return messages;
 }
 
-TEST(WatchSuite, ANodeThatIsBehindThePositionWaitsForIt) {
+TEST(WatchSuite, LaggingNodeSendsOnlyHeartbeatsUntilItReachesStartPosition) {
   std::vector<NodeFaults> faults(3);
   Cluster cluster(with_faults({.nodes = 3}, faults));
   const int leader = cluster.wait_for_leader();
@@ -336,7 +339,7 @@ TEST(WatchSuite, ANodeThatIsBehindThePositionWaitsForIt) {
   const auto others = cluster.all_but(lagging);
   Talk talk(cluster.client(others), cluster.client(others), "ann", "bob");
   talk.wait_for_more(5);
-  // What knows bob's session is there before the disk stands still.
+  // The follower must apply the entry that created bob's session before its disk stalls.
   cluster.wait_until_applied({lagging}, applied_at(cluster, leader));
   fault.set_log_sync(LogSync::stalls);
   ASSERT_TRUE(wait_until([&] { return fault.is_stalled(); }));
@@ -354,14 +357,14 @@ TEST(WatchSuite, ANodeThatIsBehindThePositionWaitsForIt) {
   fault.set_log_sync(LogSync::works);
   const std::vector<Acknowledged> rest(sent.begin() + static_cast<std::ptrdiff_t>(middle) + 1, sent.end());
   EXPECT_TRUE(wait_until([&] { return messages_in(stream.told()).size() >= rest.size(); }));
-  // Two more heartbeats: nothing else comes behind.
+  // Wait for two more heartbeats, to check that no further messages follow.
   const std::size_t so_far = stream.told().size();
   EXPECT_TRUE(wait_until([&] { return stream.told().size() >= so_far + 2; }));
   EXPECT_EQ(messages_in(stream.told()), rest);
   EXPECT_THAT(talk.complaints(), IsEmpty());
 }
 
-TEST(WatchSuite, LoggingOutAnywhereEndsAWatchEverywhere) {
+TEST(WatchSuite, LogoutAtOneNodeEndsWatchAtAnother) {
   Cluster cluster(3);
   const int leader = cluster.wait_for_leader();
   const auto here = cluster.client({leader});

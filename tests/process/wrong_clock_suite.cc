@@ -1,5 +1,6 @@
-// J16 against real processes: one node's wall clock is a year ahead or two days back, from its start or by a
-// jump. Honest clients go on, by the clocks of the others; nothing expires early, nothing lives for ever.
+// Tests scenario J16 of tests/scenarios.md with real processes. One node's wall clock is a year ahead or two
+// days behind, either from its start or after a jump. The cluster must keep using the time of the other
+// nodes, so that clients keep working and nothing expires too early or too late.
 #include <fmt/format.h>
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -28,7 +29,7 @@ using Sent = client::Done<v1::SendMessageResponse>;
 
 constexpr hours kYearAhead{365 * 24};
 constexpr hours kTwoDaysBack{-48};
-// Of the clocks of one machine; an hour is far less than any fault here.
+// The tolerance for comparing times. It is far smaller than any clock offset that these tests use.
 constexpr hours kNear{1};
 
 system_clock::time_point to_time(const google::protobuf::Timestamp& time) {
@@ -59,8 +60,8 @@ class WrongClockSuite : public ::testing::TestWithParam<hours> {
     first_position_ = std::get<Sent>(outcome).answer.position();
   }
 
-  // Everything that an honest client does, through one node after the other, for longer than a leader takes
-  // to look at its clock.
+  // Checks, through each node in turn, that a client with a correct clock is unaffected. The sends continue
+  // for 200 ms at each node, which is longer than a leader needs to read its clock again.
   void expect_honest_clients_go_on() {
     for (const int node : cluster_.ids()) {
       SCOPED_TRACE(fmt::format("node {}", node));
@@ -130,16 +131,16 @@ class WrongClockSuite : public ::testing::TestWithParam<hours> {
   std::uint64_t first_position_ = 0;
 };
 
-TEST_P(WrongClockSuite, J16_ANodeWhoseClockIsOffFromTheStart) {
+TEST_P(WrongClockSuite, J16_ToleratesNodeThatStartsWithWrongClock) {
   faults(1).set_wall_offset(GetParam());
-  // Alone at first: it has to find the others by trying again.
+  // Start node 1 alone, so that its retry timers must fire for it to find the other nodes.
   cluster_.start(1);
   ASSERT_TRUE(wait_until([&] { return cluster_.log(1).contains("waiting for nodes 2, 3"); }));
   cluster_.start_all();
   cluster_.wait_for_leader();
   ASSERT_NO_FATAL_FAILURE(sign_up_ann());
   ASSERT_NO_FATAL_FAILURE(expect_honest_clients_go_on());
-  // It falls, and comes back.
+  // Kill and restart the node with the wrong clock.
   cluster_.stop(1, SIGKILL);
   cluster_.wait_for_leader_among({2, 3});
   cluster_.start(1);
@@ -148,19 +149,19 @@ TEST_P(WrongClockSuite, J16_ANodeWhoseClockIsOffFromTheStart) {
   expect_every_message_once();
 }
 
-TEST_P(WrongClockSuite, J16_TheLeadersClockJumpsAndBack) {
+TEST_P(WrongClockSuite, J16_ToleratesLeaderClockJumpingAndReturning) {
   cluster_.start_all();
   const int leader = cluster_.wait_for_leader();
   ASSERT_NO_FATAL_FAILURE(sign_up_ann());
   faults(leader).set_wall_offset(GetParam());
   ASSERT_NO_FATAL_FAILURE(expect_honest_clients_go_on());
-  // Who leads next goes on with what the last one said.
+  // The next leader continues from the time that the previous leader wrote to the log.
   cluster_.stop(leader, SIGKILL);
   const int next = cluster_.wait_for_leader_among(cluster_.all_but(leader));
   cluster_.start(leader);
   cluster_.wait_for_leader();
   ASSERT_NO_FATAL_FAILURE(expect_honest_clients_go_on());
-  // Never two wrong ones at a time: they would be the majority of three.
+  // Correct this clock before shifting the next, because two wrong clocks would be a majority of three.
   faults(leader).set_wall_offset(hours(0));
   ASSERT_NO_FATAL_FAILURE(expect_honest_clients_go_on());
   faults(next).set_wall_offset(GetParam());
@@ -168,7 +169,7 @@ TEST_P(WrongClockSuite, J16_TheLeadersClockJumpsAndBack) {
   expect_every_message_once();
 }
 
-TEST_P(WrongClockSuite, J16_AFollowersClockJumps) {
+TEST_P(WrongClockSuite, J16_ToleratesFollowerClockJump) {
   cluster_.start_all();
   const int leader = cluster_.wait_for_leader();
   ASSERT_NO_FATAL_FAILURE(sign_up_ann());
@@ -177,9 +178,10 @@ TEST_P(WrongClockSuite, J16_AFollowersClockJumps) {
   expect_every_message_once();
 }
 
-// What waits by the wall clock, as gRPC's timers do, must not wait two days more: who comes back is found
-// again. On a busy machine another may lead meanwhile, and finds it by a right clock: then it is tried again.
-TEST_P(WrongClockSuite, J16_TheLeaderWhoseClockJumpedStillFindsWhoComesBack) {
+// Timers that use the wall clock, as gRPC's do, must not be delayed by the jump: the leader must reconnect to
+// a restarted follower. On a busy machine, a node with a correct clock may become leader meanwhile, which
+// proves nothing, so the test then tries again.
+TEST_P(WrongClockSuite, J16_LeaderReconnectsToRestartedFollowerAfterClockJump) {
   cluster_.start_all();
   cluster_.wait_for_leader();
   ASSERT_NO_FATAL_FAILURE(sign_up_ann());
@@ -199,14 +201,14 @@ TEST_P(WrongClockSuite, J16_TheLeaderWhoseClockJumpedStillFindsWhoComesBack) {
     cluster_.wait_until_applied({follower}, position);
     const auto after = cluster_.status(leader).value_or(v1::GetStatusResponse());
     led_all_along = after.role() == v1::ROLE_LEADER && after.term() == before.term();
-    // Never two wrong ones at a time: they would be the majority of three.
+    // Correct this clock before the next attempt, because two wrong clocks would be a majority of three.
     faults(leader).set_wall_offset(hours(0));
   }
   EXPECT_TRUE(led_all_along);
 }
 
-// Whose own clock is off makes its request ids by the servers' time.
-TEST_P(WrongClockSuite, J16_AClientWhoseOwnClockIsOff) {
+// A client with a wrong clock must use the server's time in its request ids.
+TEST_P(WrongClockSuite, J16_ClientWithWrongClockCanWrite) {
   cluster_.start_all();
   cluster_.wait_for_leader();
   NodeFaults own;
