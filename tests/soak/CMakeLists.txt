@@ -1,4 +1,5 @@
-# Long runs on real processes: ./dev soak members, faults, history. Each has a short form among the tests.
+# Soak tests with real processes, run by `./dev soak members`, `faults` and `history`. A short version of each is also part
+# of the regular tests.
 add_library(parley_soak STATIC chat_model.cc crowd.cc damage.cc history.cc judge.cc run.cc)
 target_link_libraries(parley_soak PUBLIC parley_process_fixture)
 
@@ -6,9 +7,9 @@ parley_test(soak_judge_test SOURCES judge_test.cc DEPENDS parley_soak)
 foreach(run members faults history)
   parley_test(${run}_soak SOURCES ${run}_soak.cc DEPENDS parley_soak LABELS process TIMEOUT 300)
 endforeach()
-# Of ten kinds of faults one.
+# The regular tests run only one kind of fault: a power failure on all nodes.
 set_property(TEST faults_soak APPEND PROPERTY ENVIRONMENT "GTEST_FILTER=PowerFails.*")
-# Needs the last release, which ./dev soak upgrade builds: no test among the others.
+# This test needs the last release, which `./dev soak upgrade` builds, so it is not registered with ctest.
 add_executable(upgrade_soak EXCLUDE_FROM_ALL upgrade_soak.cc)
 target_link_libraries(upgrade_soak PRIVATE parley_options parley_soak GTest::gtest_main)
 target_include_directories(upgrade_soak PRIVATE ${PROJECT_SOURCE_DIR})

@@ -1,5 +1,5 @@
-// ChatModel: what a chat has to be, in a few lines of memory: operations go in one after another, in the
-// order of the log, and it says what each had to be told. Owned by: the judge. One thread.
+// ChatModel is a minimal in-memory reference model of direct messages. The history checker feeds it
+// operations in log order, and it returns the result that each operation should have had. Not thread-safe.
 #pragma once
 
 #include <cstddef>
@@ -16,14 +16,14 @@ namespace parley::testing {
 class ChatModel {
  public:
   void send(PersonNumber sender, const Sent& message, std::uint64_t position);
-  // Those of `ids` that it applies to.
+  // These two methods return the subset of `ids` that the operation applies to.
   std::vector<std::uint64_t> mark_read(PersonNumber reader, const std::vector<std::uint64_t>& ids);
   std::vector<std::uint64_t> remove(PersonNumber person, const std::vector<std::uint64_t>& ids);
 
   [[nodiscard]] std::vector<SeenMessage> newest(PersonNumber person, PersonNumber peer,
                                                 std::size_t at_most) const;
   [[nodiscard]] std::uint64_t unread(PersonNumber person) const;
-  // Of everybody who has received something.
+  // Returns the inbox of every user who has received a message.
   [[nodiscard]] Inboxes inboxes() const;
 
  private:
@@ -41,9 +41,10 @@ class ChatModel {
 
   [[nodiscard]] Message* find(std::uint64_t id);
 
-  std::vector<Message> messages_;  // by id, since ids are positions
+  std::vector<Message> messages_;  // Sorted by id, because ids are log positions.
+  // Maps each pair of users to indexes into `messages_`.
   std::map<std::pair<PersonNumber, PersonNumber>, std::vector<std::size_t>> conversations_;
-  std::unordered_map<PersonNumber, std::uint64_t> unread_;  // only looked up
+  std::unordered_map<PersonNumber, std::uint64_t> unread_;  // Never iterated, so its order does not matter.
 };
 
 }  // namespace parley::testing

@@ -20,7 +20,7 @@ namespace {
 using std::chrono::milliseconds;
 using std::chrono::steady_clock;
 
-// Longer than any fault lasts.
+// The timeout of a call. It is longer than any fault lasts.
 constexpr std::chrono::minutes kUntilItIsKnown{10};
 constexpr std::size_t kPage = 10;
 constexpr std::size_t kMostIds = 3;
@@ -110,7 +110,8 @@ class Crowd::Device {
     }
   }
 
-  // Of what it saw last; the person's other device may have been quicker.
+  // Marks as read, or deletes, a few of the messages that this device read last. The user's other device may
+  // already have changed them.
   template <class Request, class Change, class Response>
   void change(client::WriteOutcome<Response> (client::Client::*method)(Request, const client::CallOptions&)) {
     Change change;
@@ -159,7 +160,7 @@ class Crowd::Device {
   std::unique_ptr<client::Client> client_;
   PersonNumber peer_ = 0;
   Operation operation_;
-  std::vector<SeenMessage> known_;  // read last
+  std::vector<SeenMessage> known_;  // The result of this device's last read.
   std::jthread thread_;
 };
 
@@ -178,7 +179,7 @@ Crowd::Crowd(const Cluster& cluster, CrowdOptions options) : options_(std::move(
                    : cluster.client_options();
       client_options.token = tokens_[person];
       client_options.timeout = kUntilItIsKnown;
-      // A frozen node costs each that asks it a whole attempt.
+      // Keep attempts short, because a frozen node blocks each of its callers for a whole attempt.
       client_options.attempt_timeout = milliseconds(1'000);
       client_options.skip.first = milliseconds(2'000);
       devices_.push_back(std::make_unique<Device>(
@@ -234,7 +235,9 @@ std::map<int, Inboxes> Crowd::inboxes_at(Cluster& cluster, const std::vector<int
       auto& inbox = all[node][person];
       v1::ListMessagesRequest request;
       request.set_page_size(500);
-      request.set_stale(true);  // a node that cannot read its own state would take another read to the leader
+      // Use a stale read, because a node that cannot read its own state would forward a linearizable read to
+      // the leader.
+      request.set_stale(true);
       do {
         const auto page = here->list_messages(request);
         EXPECT_TRUE(page.has_value()) << "node " << node << ": " << (page ? "" : page.error().message);

@@ -1,6 +1,8 @@
-// Crowd: people who write, read, mark and delete through all nodes, each on one or more devices, as fast as
-// they are answered, and keep what they were told. Each asks until it knows the outcome, however long that
-// takes. Owned by: a test; outlived by the cluster. A thread for each device; the calls: one thread.
+// MixedWorkload runs many users who send, read, mark and delete messages through all nodes, and records their
+// operations as a history. Each user has one or more devices. Each device is a client on its own thread that
+// makes one call after another, and retries each call until its outcome is known.
+//
+// The cluster must outlive the workload. Call its methods from one thread only.
 #pragma once
 
 #include <atomic>
@@ -17,7 +19,7 @@
 
 namespace parley::testing {
 
-// Of a hundred operations; the rest are sends.
+// The percentage of each kind of operation. The remaining operations are sends.
 struct Habits {
   std::uint32_t reads = 0;
   std::uint32_t counts = 0;
@@ -27,34 +29,37 @@ struct Habits {
 
 struct CrowdOptions {
   std::uint32_t people = 8;
-  std::uint32_t devices = 1;  // of each
+  std::uint32_t devices = 1;  // Per user.
   Habits habits;
   std::uint64_t seed = 1;
-  // The second device of each asks one of these alone, in turn: also while that one is cut off.
+  // If not empty, each user's second device calls only one of these nodes, even while that node is cut off.
+  // The nodes are assigned to the users round-robin.
   std::vector<int> single_nodes;
-  std::size_t padding_bytes = 0;  // of each message
+  std::size_t padding_bytes = 0;  // Added to each message body.
 };
 
 class Crowd {
  public:
   Crowd(const Cluster& cluster, CrowdOptions options);
-  ~Crowd();  // as finish()
+  ~Crowd();  // Calls finish().
   Crowd(const Crowd&) = delete;
   Crowd& operator=(const Crowd&) = delete;
 
-  [[nodiscard]] std::uint64_t acknowledged() const { return acknowledged_; }  // sends
-  // Waits for so many more acknowledged sends; fails the test after two minutes.
+  [[nodiscard]] std::uint64_t acknowledged() const { return acknowledged_; }  // Counts only sends.
+  // Waits until `sends` further sends are acknowledged. Fails the test after two minutes.
   void wait_for_more(std::uint64_t sends) const;
-  // The longest time without an acknowledged send since this was asked last.
+  // Returns the longest time between two acknowledged sends since the previous call.
   [[nodiscard]] std::chrono::milliseconds take_longest_gap();
 
-  // Everybody ends what is under way. All nodes that they ask have to be there.
+  // Lets every device complete its current operation, and stops it. All nodes that the devices call must be
+  // reachable.
   void finish();
-  // After finish().
+  // The next three methods may be called only after finish().
   [[nodiscard]] const std::vector<Operation>& history() const { return history_; }
-  // Operations whose outcome nobody could tell, or that were refused without a decision.
+  // Describes each operation whose outcome stayed unknown, or that was refused without a log entry deciding
+  // it.
   [[nodiscard]] const std::vector<std::string>& complaints() const { return complaints_; }
-  // As this node itself has them, once it has applied everything.
+  // Waits until `nodes` have applied the whole history, and returns all inboxes from each node's own state.
   [[nodiscard]] std::map<int, Inboxes> inboxes_at(Cluster& cluster, const std::vector<int>& nodes) const;
 
  private:
@@ -62,10 +67,10 @@ class Crowd {
   void acknowledge();
 
   const CrowdOptions options_;
-  std::vector<std::string> tokens_;  // by person
+  std::vector<std::string> tokens_;  // Indexed by user number.
   std::atomic<Text> next_text_{1};
   std::atomic<std::uint64_t> acknowledged_{0};
-  std::mutex mutex_;  // of the two below
+  std::mutex mutex_;  // Guards the next two fields.
   std::chrono::steady_clock::time_point last_acknowledged_;
   std::chrono::steady_clock::duration longest_gap_{0};
   std::vector<std::unique_ptr<Device>> devices_;

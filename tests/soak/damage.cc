@@ -11,14 +11,14 @@ namespace parley::testing {
 namespace {
 
 constexpr std::size_t kPage_bytes = 4096;
-constexpr int kPagesLookedAt = 1000;  // most of a segment may be zeros
+constexpr int kPagesLookedAt = 1000;  // Most of a log segment may be zeros.
 
 struct Place {
   std::uint64_t offset_bytes = 0;
   char content = 0;
 };
 
-// Of a byte that is not zero.
+// Picks a random nonzero byte of the file. Returns nullopt if the sampled pages are all zeros.
 std::optional<Place> place_in_use(const std::filesystem::path& file, std::mt19937_64& random) {
   std::error_code gone;
   const std::uintmax_t size_bytes = std::filesystem::file_size(file, gone);
@@ -39,7 +39,8 @@ std::optional<Place> place_in_use(const std::filesystem::path& file, std::mt1993
   return std::nullopt;
 }
 
-// Of a folder in which a running node makes and deletes files.
+// Lists the matching files in sorted order. Tolerates a running node that creates and deletes files
+// meanwhile.
 template <class Predicate>
 std::vector<std::filesystem::path> files_in(const std::filesystem::path& folder, Predicate is_wanted) {
   std::vector<std::filesystem::path> files;

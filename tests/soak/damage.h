@@ -1,5 +1,4 @@
-// Damage: what a dying disk does to a file, whether or not a node works on it. Owned by: nobody, functions.
-// Any thread.
+// Functions that corrupt a node's files as a failing disk would. The node may be running meanwhile.
 #pragma once
 
 #include <filesystem>
@@ -8,13 +7,14 @@
 
 namespace parley::testing {
 
-// Those of a node's data folder.
+// These return the log segments, or the state's database and SQLite WAL files, in a node's data folder.
 [[nodiscard]] std::vector<std::filesystem::path> log_files(const std::filesystem::path& data_folder);
 [[nodiscard]] std::vector<std::filesystem::path> state_files(const std::filesystem::path& data_folder);
 
-// One bit of a byte that is in use: zeros are passed over. False: there is none.
+// Flips one bit of a random nonzero byte. Zero bytes are skipped because they are probably unused. Returns
+// false if no such byte was found or the write failed.
 bool flip_bit(const std::filesystem::path& file, std::mt19937_64& random);
-// Somewhere within what is in use.
+// Truncates the file at a random nonzero byte, or to zero length if none is found.
 void cut_short(const std::filesystem::path& file, std::mt19937_64& random);
 
 }  // namespace parley::testing

@@ -1,7 +1,7 @@
-// Damaged files on a minority, and power that fails: what broke another replicated log. Each kind has a
-// cluster of its own, and ends with what was lost, doubled or different, beside what is published for NATS
-// JetStream 2.12.1: https://jepsen.io/analyses/nats-2.12.1, and issues 7549, 7556 and 7567 of
-// nats-io/nats-server.
+// Injects the faults with which Jepsen made NATS JetStream 2.12.1 lose data: corrupted files on a minority of
+// the nodes, and power failures. Each kind of fault gets its own cluster. At the end, the test prints its
+// counts of lost, duplicated and diverged messages next to the published result for JetStream. See
+// https://jepsen.io/analyses/nats-2.12.1, and issues 7549, 7556 and 7567 of nats-io/nats-server.
 #include <gtest/gtest.h>
 
 #include <algorithm>
@@ -30,7 +30,7 @@ namespace parley::testing {
 namespace {
 
 constexpr int kNodes = 5;
-constexpr int kFlips = 3;  // in each file
+constexpr int kFlips = 3;  // The number of bits flipped in each file.
 constexpr int kSnapshotFlips = 10;
 constexpr std::uintmax_t kEnoughToDamage_bytes = 1024 * 1024;
 constexpr std::chrono::minutes kLong{10};
@@ -38,11 +38,11 @@ constexpr std::chrono::minutes kLong{10};
 enum class Part : std::uint8_t { log, state };
 enum class Damage : std::uint8_t { bits, cut };
 
-// Five machines, whose links can be cut and whose power can fail, and people who write and read meanwhile.
+// Five nodes whose links can be cut and whose power can fail, with a workload of sends and reads.
 class Ground : public ::testing::Test {
  protected:
   Ground() : Ground({.people = 8, .habits = {.reads = 20}}, true) {}
-  // What power may fail under is slower: each page is kept until it is synced.
+  // `may_lose_power` slows the nodes down, because the fault library then saves a copy of each unsynced page.
   Ground(CrowdOptions crowd, bool may_lose_power)
       : may_lose_power_(may_lose_power), crowd_options_(std::move(crowd)) {
     crowd_options_.seed = run_.seed;
@@ -60,7 +60,8 @@ class Ground : public ::testing::Test {
     return nodes;
   }
 
-  // In the middle of a write each: what was never synced is gone.
+  // Cuts the power of `nodes` while each is in the middle of a log write, so that their unsynced pages are
+  // lost.
   void lose_power(const std::vector<int>& nodes) {
     for (const int node : nodes) {
       faults(node).set_log_sync(LogSync::stalls);
@@ -74,8 +75,9 @@ class Ground : public ::testing::Test {
     }
   }
 
-  // A node whose log is damaged does not start, and is right: the operator empties its folder. One whose
-  // state is of no use may mend it by itself; else the operator takes that away.
+  // Restarts the node and repairs it as an operator would. A node with a damaged log correctly refuses to
+  // start, and is restarted with --reset. A node with a damaged state may repair itself; if it does not, its
+  // state files are deleted.
   void bring_back(int node) {
     if (!cluster_.is_running(node)) {
       cluster_.start(node);
@@ -122,7 +124,7 @@ class Ground : public ::testing::Test {
   int mended_by_hand_ = 0;
   int lost_pages_ = 0;
   std::set<int> to_reset_;
-  // One machine more than nodes: the last one stands behind a gateway.
+  // One spare machine, so that no node runs on the last machine, which is behind a gateway.
   Network network_{kNodes + 1};
   std::vector<NodeFaults> faults_{kNodes};
   Cluster cluster_{options()};
@@ -148,7 +150,7 @@ class Ground : public ::testing::Test {
   }
 };
 
-// ---- damaged files ----
+// ---- Damaged files ----
 
 struct DamageCase {
   Part part;
@@ -180,13 +182,15 @@ class DamagedFiles : public Ground, public ::testing::WithParamInterface<DamageC
   }
 };
 
-// Of two nodes, one of which leads.
-TEST_P(DamagedFiles, OfAMinorityLoseNothing) {
+// Damages the files of two nodes, one of which is the leader.
+TEST_P(DamagedFiles, DamageOnMinorityLosesNothing) {
   for (int round = 0; round < run_.rounds && !HasFailure(); ++round) {
     crowd_->wait_for_more(100);
     const int leader = cluster_.wait_for_leader();
     const std::vector<int> victims = {leader, cluster_.any_follower(leader)};
-    if (GetParam().part == Part::state) {  // what is in SQLite's log goes into the database at a proper end
+    // Restart the nodes first, because a clean shutdown moves the content of SQLite's WAL into the database
+    // file.
+    if (GetParam().part == Part::state) {
       cluster_.stop(victims, SIGTERM);
       std::ranges::for_each(victims, [this](int node) { cluster_.start(node); });
       std::ranges::for_each(victims, [this](int node) { wait_until_it_votes(cluster_, node); });
@@ -221,8 +225,8 @@ INSTANTIATE_TEST_SUITE_P(Each, DamagedFiles,
                                            DamageCase{Part::state, Damage::cut, false, kCut},
                                            DamageCase{Part::state, Damage::cut, true, kCut}));
 
-// A node that lost its disk is given another's state, since the log begins too late; it is damaged on the
-// way.
+// A wiped node needs a snapshot, because the other nodes have compacted their logs. The test corrupts the
+// snapshot while the node is receiving it.
 class DamagedSnapshot : public Ground {
  protected:
   DamagedSnapshot() : Ground({.people = 32, .padding_bytes = 16'000}, false) {}
@@ -232,7 +236,7 @@ class DamagedSnapshot : public Ground {
   }
 };
 
-TEST_F(DamagedSnapshot, IsNotTaken) {
+TEST_F(DamagedSnapshot, IsRejectedByReceiver) {
   const int victim = cluster_.any_follower(cluster_.wait_for_leader());
   EXPECT_TRUE(wait_until(
       [&] {
@@ -240,7 +244,7 @@ TEST_F(DamagedSnapshot, IsNotTaken) {
                                    [&](int node) { return is_log_compacted(node); });
       },
       kLong));
-  crowd_->finish();  // or the state grows while it is copied
+  crowd_->finish();  // Otherwise the state would grow while it is being copied.
   lose_disk(cluster_, victim);
   const auto incoming = cluster_.data_folder(victim) / "incoming.db";
   const auto has_come = [&incoming] {
@@ -249,7 +253,8 @@ TEST_F(DamagedSnapshot, IsNotTaken) {
     return !missing && size_bytes >= kEnoughToDamage_bytes;
   };
   EXPECT_TRUE(wait_until(has_come, kLong, std::chrono::milliseconds(1)));
-  for (int flip = 0; flip < kSnapshotFlips; ++flip) {  // one may hit what no row uses
+  // Flip several bits, because a single flip may hit a byte that no row uses.
+  for (int flip = 0; flip < kSnapshotFlips; ++flip) {
     flip_bit(incoming, random_);
   }
   EXPECT_TRUE(wait_until([&] { return cluster_.log(victim).contains("was not taken"); }, kLong));
@@ -257,7 +262,7 @@ TEST_F(DamagedSnapshot, IsNotTaken) {
   end("snapshot with flipped bits", "the whole stream deleted");
 }
 
-// ---- power ----
+// ---- Power failures ----
 
 class PowerFails : public Ground {
  protected:
@@ -267,7 +272,7 @@ class PowerFails : public Ground {
   }
 };
 
-TEST_F(PowerFails, EverywhereAtOnce) {
+TEST_F(PowerFails, OnAllNodesAtOnceLosesNothing) {
   for (int round = 0; round < run_.rounds && !HasFailure(); ++round) {
     crowd_->wait_for_more(100);
     lose_power(cluster_.ids());
@@ -277,8 +282,8 @@ TEST_F(PowerFails, EverywhereAtOnce) {
   end_without_power("power lost everywhere", "committed writes lost");
 }
 
-// Two do not hear what the other three acknowledge. One of the three loses power, and then is alone with the
-// two.
+// Two nodes are isolated while the other three acknowledge writes. One of those three loses power and
+// restarts, and must then form a majority with the two nodes that missed the writes.
 class PowerFailsAtOne : public PowerFails {
  protected:
   template <class Hide, class Show>
@@ -292,7 +297,7 @@ class PowerFailsAtOne : public PowerFails {
       cluster_.start(nodes[2]);
       show(nodes[0]);
       show(nodes[1]);
-      // Who was hidden for long votes no more, and has to again.
+      // A node that was isolated for long has been demoted. Wait until all nodes are voters again.
       EXPECT_TRUE(wait_until([&] { return voters_that_count(cluster_, nodes[3]).size() == kNodes; }));
       hide(nodes[3]);
       hide(nodes[4]);
@@ -304,12 +309,12 @@ class PowerFailsAtOne : public PowerFails {
   }
 };
 
-TEST_F(PowerFailsAtOne, WhileOthersAreFrozen) {
+TEST_F(PowerFailsAtOne, LosesNothingWhileOthersAreFrozen) {
   run([this](int node) { cluster_.freeze(node); }, [this](int node) { cluster_.thaw(node); });
   end_without_power("power lost at one, others frozen", "nodes disagree for good");
 }
 
-TEST_F(PowerFailsAtOne, WhileOthersAreCutOff) {
+TEST_F(PowerFailsAtOne, LosesNothingWhileOthersAreCutOff) {
   run([this](int node) { network_.cut_from_peers(node); },
       [this](int node) { network_.heal_from_peers(node); });
   end_without_power("power lost at one, others cut off", "nodes disagree for good");

@@ -1,5 +1,5 @@
-// History: what many clients asked of a cluster and what they were told, each with its time and its position
-// in the log. Owned by: whoever recorded it. Plain values; any thread.
+// The types that make up a history: the operations that clients performed and the responses that they
+// received, each with its start and end time and its position in the log.
 #pragma once
 
 #include <chrono>
@@ -12,7 +12,8 @@
 
 namespace parley::testing {
 
-// No two messages of a run have the same number, so a body tells which one it is. 0: none of ours.
+// Each message of a run has a unique number, which its body contains. message_number_of() returns 0 for a
+// body that body_of() did not produce.
 using Text = std::uint64_t;
 [[nodiscard]] std::string body_of(Text text);
 [[nodiscard]] Text text_of(const std::string& body);
@@ -32,13 +33,14 @@ struct Sent {
 };
 struct MarkedRead {
   std::vector<std::uint64_t> asked;
-  std::vector<std::uint64_t> done;  // none: refused, by a decision in the log
+  // The ids that the call applied to. Empty if a log entry refused the call.
+  std::vector<std::uint64_t> done;
 };
 struct Deleted {
   std::vector<std::uint64_t> asked;
   std::vector<std::uint64_t> done;
 };
-// The newest of a conversation, newest first.
+// A read of the newest messages of a conversation, newest first.
 struct ReadConversation {
   PersonNumber peer = 0;
   std::size_t at_most = 0;
@@ -52,13 +54,14 @@ struct Operation {
   PersonNumber person = 0;
   std::chrono::steady_clock::time_point began;
   std::chrono::steady_clock::time_point ended;
-  std::uint64_t position = 0;  // of a write: where it took effect; of a read: what it speaks of
+  // For a write, the position at which it took effect. For a read, the position of the state that it saw.
+  std::uint64_t position = 0;
   std::variant<Sent, MarkedRead, Deleted, ReadConversation, CountedUnread> what;
 
   [[nodiscard]] bool is_write() const { return what.index() <= 2; }
 };
 
-// All that each person has received and not deleted, oldest first, as one node has it.
+// For each user, the messages received and not deleted, oldest first, as one node stores them.
 using Inboxes = std::map<PersonNumber, std::vector<SeenMessage>>;
 
 }  // namespace parley::testing

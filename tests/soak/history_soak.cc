@@ -1,5 +1,6 @@
-// A history of everything that people do with their messages, through all nodes, while two of the five are
-// killed, frozen or cut off at any time, disks are lost, and nodes leave and join: it is linearizable.
+// Checks that the history of sends, reads, marks and deletions is linearizable under faults. In each round,
+// two of five nodes are killed, frozen or cut off, or one of those two instead loses its disk or is removed
+// and rejoins.
 #include <gtest/gtest.h>
 
 #include <algorithm>
@@ -25,15 +26,15 @@ constexpr int kNodes = 5;
 enum class Harm : std::uint8_t {
   killed,
   frozen,
-  cut_off,             // from everybody
-  cut_off_from_nodes,  // clients reach it
+  cut_off,             // Cut off from both peers and clients.
+  cut_off_from_nodes,  // Clients can still reach the node.
   count,
 };
 constexpr const char* kHarms[] = {"killed", "frozen", "cut off", "cut off from the nodes"};
 
 enum class Change : std::uint8_t { none, disk_lost, removed_and_joined };
 
-// One machine more than nodes: the last one stands behind a gateway.
+// The network has one spare machine, so that no node runs on the last machine, which is behind a gateway.
 ClusterOptions options_on(const Network& network) {
   ClusterOptions options = network.cluster_options();
   options.nodes = kNodes;
@@ -99,8 +100,9 @@ class HistorySoak : public ::testing::Test {
     wait_until_it_votes(cluster_, node);
   }
 
-  // Who was silent for long votes no more: with two others harmed there would be no majority. Nodes that come
-  // back need not have caught up. `witness` was not harmed, and so knows.
+  // Waits until all nodes are voters again, though not necessarily caught up. A node that was unreachable for
+  // long is demoted, and failing two other nodes then would leave no majority. `witness` had no fault in this
+  // round, so its view of the configuration is current.
   void wait_until_all_count(int witness) {
     EXPECT_TRUE(wait_until([&] { return voters_that_count(cluster_, witness).size() == kNodes; }));
   }
@@ -111,7 +113,9 @@ class HistorySoak : public ::testing::Test {
     const auto kind = below(6) > 1    ? Change::none
                       : below(2) == 0 ? Change::disk_lost
                                       : Change::removed_and_joined;
-    if (kind != Change::none) {  // orders are given at node 1, which new nodes ask first; founders stay
+    // Spare node 1 during a membership change, because admin operations and joining nodes go to it. Only
+    // nodes 4 and 5, which are not initial nodes, are ever removed.
+    if (kind != Change::none) {
       std::ranges::iter_swap(std::ranges::find(nodes, 1), nodes.end() - 1);
     }
     if (kind == Change::removed_and_joined) {
@@ -154,7 +158,7 @@ class HistorySoak : public ::testing::Test {
                 .single_nodes = {1, 2, 3}}};
 };
 
-TEST_F(HistorySoak, WhateverFailsTheHistoryIsLinearizable) {
+TEST_F(HistorySoak, HistoryStaysLinearizableUnderFaults) {
   for (int round = 1; round <= run_.rounds && !HasFailure(); ++round) {
     run_round(round);
   }

@@ -30,11 +30,12 @@ std::string name_of(const Operation& operation) {
                      operation.position);
 }
 
-// What was answered before an operation began lies before it.
+// Checks that no operation has a lower position than any operation that completed before it began. A write
+// must have a strictly higher position.
 void check_times(const std::vector<Operation>& history, Verdict& verdict) {
   struct Moment {
     std::chrono::steady_clock::time_point at;
-    bool is_end = false;  // at the same time as a beginning: after it, so the two may be in any order
+    bool is_end = false;  // Ends sort after starts of the same time, so those operations count as concurrent.
     std::size_t operation = 0;
   };
   std::vector<Moment> moments;
@@ -61,7 +62,8 @@ void check_times(const std::vector<Operation>& history, Verdict& verdict) {
   }
 }
 
-// One chat that does everything in the order of the log, and compares what it says with what was answered.
+// Executes operations on a ChatModel in log order, and compares the model's results with the recorded
+// responses.
 class Replay {
  public:
   explicit Replay(Verdict& verdict) : verdict_(verdict) {}
@@ -156,7 +158,7 @@ void Verdict::add(Flaw flaw, std::string example) {
 Verdict judge(std::vector<Operation> history, const std::map<int, Inboxes>& nodes) {
   Verdict verdict;
   check_times(history, verdict);
-  // A read that speaks of a position has seen the write that is there.
+  // Sort each read after the write at the same position, because the read has seen that write.
   std::ranges::sort(history, {}, [](const Operation& operation) {
     return std::pair(operation.position, !operation.is_write());
   });

@@ -1,4 +1,5 @@
-// The judge of the long runs, itself judged: an honest history is clean, and each planted bug is found.
+// Tests the history checker of the soak tests. It must accept a correct history and find each planted
+// anomaly.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -15,7 +16,8 @@ namespace {
 
 using std::chrono::steady_clock;
 
-// Person 0 and 1 write to each other, read, mark and delete; each operation takes from one moment to another.
+// Starts from a correct history in which users 0 and 1 send, read, mark and delete messages. Each test then
+// alters the history or the inboxes.
 class JudgeTest : public ::testing::Test {
  protected:
   static Operation at(PersonNumber person, int began, int ended, std::uint64_t position,
@@ -29,7 +31,7 @@ class JudgeTest : public ::testing::Test {
   }
 
   [[nodiscard]] Verdict verdict() const { return judge(history, {{1, inboxes}, {2, other_inboxes}}); }
-  // And nothing else.
+  // Expects the checker to find `anomaly` and no other kind.
   void expect_only(Flaw flaw) const {
     const Verdict found = verdict();
     EXPECT_GT(found[flaw], 0U);
@@ -55,18 +57,18 @@ class JudgeTest : public ::testing::Test {
   Inboxes other_inboxes = inboxes;
 };
 
-TEST_F(JudgeTest, AnHonestHistoryIsClean) {
+TEST_F(JudgeTest, AcceptsCorrectHistory) {
   EXPECT_TRUE(verdict().is_clean()) << ::testing::PrintToString(verdict().examples);
 }
 
-TEST_F(JudgeTest, AWriteThatOneNodeLostIsFound) {
+TEST_F(JudgeTest, DetectsWriteLostByOneNode) {
   other_inboxes[0].clear();
   expect_only(Flaw::lost);
   other_inboxes.clear();
   expect_only(Flaw::lost);
 }
 
-TEST_F(JudgeTest, AWriteThatWasAppliedTwiceIsFound) {
+TEST_F(JudgeTest, DetectsWriteAppliedTwice) {
   history.back().what = CountedUnread{.total = 0};
   other_inboxes[0] = {{6, 3, false}, {6, 3, false}};
   expect_only(Flaw::doubled);
@@ -76,28 +78,29 @@ TEST_F(JudgeTest, AWriteThatWasAppliedTwiceIsFound) {
   EXPECT_GT(verdict()[Flaw::doubled], 0U);
 }
 
-TEST_F(JudgeTest, AWriteBeforeOneThatWasAnsweredEarlierIsFound) {
-  history[0].position = 7;  // 1 was answered before 2 was sent
+TEST_F(JudgeTest, DetectsWritesOrderedAgainstRealTime) {
+  // Swap the positions, although message 1 was acknowledged before message 2 was sent.
+  history[0].position = 7;
   history[1].position = 5;
   EXPECT_GT(verdict()[Flaw::reordered], 0U);
 }
 
-TEST_F(JudgeTest, AnInboxInAnotherOrderIsFound) {
+TEST_F(JudgeTest, DetectsInboxInWrongOrder) {
   history.push_back(at(1, 60, 70, 11, Sent{.recipient = 0, .text = 4}));
   inboxes[0] = {{6, 3, false}, {11, 4, false}};
   other_inboxes[0] = {{11, 4, false}, {6, 3, false}};
   expect_only(Flaw::reordered);
 }
 
-// It says so itself, or claims to be newer than it is.
-TEST_F(JudgeTest, AStaleReadIsFound) {
+// The stale read first reports its true, old position, and then claims a current one.
+TEST_F(JudgeTest, DetectsStaleRead) {
   history.push_back(at(1, 60, 70, 5, ReadConversation{.peer = 0, .at_most = 9, .seen = {{5, 1, false}}}));
   expect_only(Flaw::reordered);
   history.back().position = 10;
   expect_only(Flaw::misread);
 }
 
-TEST_F(JudgeTest, AWrongCountAndAMarkThatDidNotHappenAreFound) {
+TEST_F(JudgeTest, DetectsWrongUnreadCountAndWrongMarkReadResult) {
   history[3].what = CountedUnread{.total = 1};
   expect_only(Flaw::misread);
   history[3].what = CountedUnread{.total = 2};
@@ -105,7 +108,7 @@ TEST_F(JudgeTest, AWrongCountAndAMarkThatDidNotHappenAreFound) {
   expect_only(Flaw::misread);
 }
 
-TEST_F(JudgeTest, ANodeThatHasSomethingElseIsFound) {
+TEST_F(JudgeTest, DetectsDivergedNode) {
   other_inboxes[1] = {{5, 1, false}};
   expect_only(Flaw::diverged);
 }

@@ -1,5 +1,5 @@
-// The members of a cluster change all the time, under as many sends as the machine takes: three nodes become
-// five, each is replaced, five become three again, and five go down to two, one after another.
+// Changes a cluster's membership continuously under full send load. Three nodes grow to five, nodes are
+// replaced, the five shrink to three and grow again, and then fail one by one until two are left.
 #include <gtest/gtest.h>
 
 #include <algorithm>
@@ -22,7 +22,8 @@ using std::chrono::steady_clock;
 
 class MembersSoak : public ::testing::Test {
  protected:
-  // Does it, waits until people have gone on, and notes how long they had to wait for it.
+  // Runs `change`, waits for 200 more sends, and prints the step's duration and the longest gap between
+  // sends.
   void step(const std::string& name, const std::function<void()>& change) {
     const auto began = steady_clock::now();
     const std::uint64_t before = crowd_.acknowledged();
@@ -34,7 +35,7 @@ class MembersSoak : public ::testing::Test {
         crowd_.acknowledged() - before, crowd_.take_longest_gap().count());
   }
 
-  // One finds the others by itself, the other is called by them.
+  // Node 4 joins through --join, and node 5 is added with `parley cluster add`.
   void join_both() {
     cluster_.wipe(4);
     cluster_.start(4);
@@ -50,7 +51,8 @@ class MembersSoak : public ::testing::Test {
     EXPECT_TRUE(wait_until([&] { return !cluster_.is_running(node); })) << "it does not end by itself";
   }
 
-  // The leader first, then any; dead voters stop counting in pairs.
+  // Kills the leader and then two random nodes, and restarts all three at the end. Before the third kill,
+  // waits until the leader has demoted the first two, so that two nodes are still a majority.
   void go_down_to_two() {
     std::vector<int> alive = cluster_.ids();
     std::ranges::shuffle(alive, random_);
@@ -84,7 +86,7 @@ class MembersSoak : public ::testing::Test {
   Crowd crowd_{cluster_, {.people = run_.is_short ? 8U : 32U, .seed = run_.seed}};
 };
 
-TEST_F(MembersSoak, NothingIsLostWhileEveryMemberComesAndGoes) {
+TEST_F(MembersSoak, ContinuousMembershipChangesLoseNothing) {
   for (int round = 1; round <= run_.rounds && !HasFailure(); ++round) {
     say("round {}", round);
     step("3 nodes", [] {});

@@ -22,7 +22,7 @@ void keep_evidence(Cluster& cluster, const std::string& name) {
     const std::filesystem::path copy = kept / entry.path().lexically_relative(cluster.folder());
     if (entry.is_directory()) {
       std::filesystem::create_directories(copy);
-    } else if (entry.is_regular_file()) {  // sockets cannot be copied
+    } else if (entry.is_regular_file()) {  // Sockets cannot be copied.
       std::filesystem::copy_file(entry.path(), copy);
     }
   }

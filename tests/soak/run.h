@@ -1,5 +1,5 @@
-// Run: what all long runs share: their length and seed, what they print meanwhile, and how they end. Owned
-// by: a test. Its main thread.
+// Helpers that all soak tests share: the number of rounds and the seed, progress output, and the final check.
+// Use them only on the test's main thread.
 #pragma once
 
 #include <fmt/format.h>
@@ -18,23 +18,23 @@ namespace parley::testing {
 
 struct RunOptions {
   int rounds = 1;
-  bool is_short = true;  // a test among others
+  bool is_short = true;  // True when running as part of the regular tests.
   std::uint64_t seed = 0;
 };
 
-// PARLEY_ROUNDS and PARLEY_SEED, as ./dev soak sets them; else a short run from a random seed. Prints the
-// seed.
+// Reads PARLEY_ROUNDS, which `./dev soak` sets, and PARLEY_SEED. The defaults are a short run of
+// `short_rounds` rounds and a random seed. Prints the seed.
 [[nodiscard]] RunOptions run_options(int short_rounds);
 
-// Progress: seen at once.
+// Prints a line and flushes it, so that it appears at once.
 template <class... Args>
 void say(fmt::format_string<Args...> text, Args&&... args) {
   fmt::print("{}\n", fmt::format(text, std::forward<Args>(args)...));
   std::fflush(stdout);
 }
 
-// Ends the crowd and judges what it was told, and what these nodes have. A flaw fails the test, and all data
-// folders and logs are kept in build/<preset>/kept.
+// Stops the workload and checks its history against the inboxes at `nodes`. Any anomaly fails the test. After
+// a failure, all data folders and logs are copied to build/<preset>/kept/<name>.
 [[nodiscard]] Verdict conclude(Cluster& cluster, Crowd& crowd, const std::vector<int>& nodes,
                                const std::string& name);
 

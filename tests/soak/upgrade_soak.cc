@@ -1,5 +1,6 @@
-// The nodes of the last release (PARLEY_RELEASED: its parleyd) become nodes of this one, under load: one
-// after another and back again, and one whose folder the others have long left behind.
+// Upgrades a cluster from the last release to this build, under load. One test upgrades the nodes one by one,
+// with a downgrade in between. The other upgrades a node that has fallen far behind. PARLEY_RELEASED is the
+// path of the last release's parleyd.
 #include <gtest/gtest.h>
 
 #include <csignal>
@@ -41,7 +42,7 @@ class Upgrade : public ::testing::Test {
     say("node {} is {}: {} sends, longest gap {} ms", node, is_new ? "upgraded" : "of the last release again",
         crowd_.acknowledged(), crowd_.take_longest_gap().count());
   }
-  // Creates a file at node 1. Returns why that failed, or an empty string.
+  // Creates a file at node 1. Returns the reason if that fails, or else an empty string.
   std::string why_no_file() {
     const auto api = grpc_api(cluster_, {1});
     const World world{.api = api.get()};
@@ -71,10 +72,10 @@ class Upgrade : public ::testing::Test {
   Crowd crowd_{cluster_, {.people = 16, .seed = run_.seed}};
 };
 
-TEST_F(Upgrade, OneNodeAfterAnotherAndBack) {
+TEST_F(Upgrade, RollingUpgradeWithDowngradeLosesNothing) {
   crowd_.wait_for_more(500);
-  // A release with files keeps them during the upgrade. An older one gets them when the last node is
-  // upgraded.
+  // If the last release supports files, they keep working during the upgrade. Otherwise they become available
+  // once the last node is upgraded.
   const bool had_files = why_no_file().empty();
   change(1, true);
   change(2, true);
@@ -87,7 +88,7 @@ TEST_F(Upgrade, OneNodeAfterAnotherAndBack) {
   expect_nothing_lost("upgrade");
 }
 
-TEST_F(Upgrade, AFolderOfTheLastReleaseComesToNodesThatAreAllNew) {
+TEST_F(Upgrade, NodeWithOldReleaseDataCatchesUpWithUpgradedCluster) {
   crowd_.wait_for_more(500);
   cluster_.stop(3, SIGKILL);
   change(1, true);
