@@ -1,4 +1,4 @@
-# The page: built by npm in web/, and then made part of the program.
+# npm builds the web app in web/, and the resulting files are embedded in the program.
 file(GLOB_RECURSE parley_page_sources CONFIGURE_DEPENDS
   ${PROJECT_SOURCE_DIR}/web/src/*.ts ${PROJECT_SOURCE_DIR}/web/src/*.tsx ${PROJECT_SOURCE_DIR}/web/src/*.css
   ${PROJECT_SOURCE_DIR}/web/public/* ${PROJECT_SOURCE_DIR}/web/tools/*)
@@ -31,7 +31,8 @@ parley_library(parley_gateway
     ${CMAKE_CURRENT_BINARY_DIR}/page/embedded_page.cc
   DEPENDS parley_service parley_node parley_tls parley_proto Boost::headers PkgConfig::nghttp2 prometheus-cpp::core PkgConfig::sodium
     spdlog::spdlog fmt::fmt ZLIB::ZLIB)
-# By itself: it is made anew whenever the page is. (The compiler cache sees the names of the embedded files, not what is in
-# them: a change of the table, which holds their hashes, is a change of the source.)
+# The generated source changes with every change to the web app, so it is kept out of the unity build. The
+# compiler cache sees only the names of the embedded files, not their contents. That is safe, because the
+# source also contains a table of their hashes.
 set_source_files_properties(${CMAKE_CURRENT_BINARY_DIR}/page/embedded_page.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 target_compile_definitions(parley_gateway PUBLIC BOOST_ASIO_NO_DEPRECATED BOOST_BEAST_USE_STD_STRING_VIEW)

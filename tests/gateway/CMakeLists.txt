@@ -10,8 +10,8 @@ parley_test(gateway_grpc_test
   SOURCES admin_socket_test.cc grpc_test.cc health_test.cc
   DEPENDS parley_client parley_gateway parley_proto_grpc parley_test_service)
 parley_test(gateway_peer_test SOURCES core_on_loop_test.cc peer_transport_test.cc DEPENDS parley_gateway gRPC::grpc++)
-# To look at an object's type UBSan opens a pipe, and takes it for a wrong type where no file is left: that one test runs
-# without sanitizers only.
+# UBSan opens a pipe to check an object's dynamic type, and reports a false error if no file descriptor is
+# free. So the test that exhausts the descriptors runs only in builds without sanitizers.
 if(NOT PARLEY_SANITIZER STREQUAL "")
   set_property(TEST gateway_test APPEND PROPERTY ENVIRONMENT "GTEST_FILTER=-Limits.GoesOnAfterFilesHaveRunOut")
 endif()

@@ -1,4 +1,5 @@
-// The socket in the data folder: who comes there needs no token, and nobody else is taken for one who did.
+// Tests the admin socket in the data folder. Its clients act as the operator without a token, and network
+// clients never get these rights.
 #include <gmock/gmock.h>
 #include <grpcpp/grpcpp.h>
 #include <gtest/gtest.h>
@@ -41,7 +42,7 @@ class AdminSocket : public ::testing::Test {
 
 const client::AdminCall kPatient{.timeout = std::chrono::seconds(60), .stop = {}};
 
-TEST_F(AdminSocket, WhoMayOpenTheAdminSocketNeedsNoToken) {
+TEST_F(AdminSocket, NeedsNoTokenAndGrantsNothingToNetworkClients) {
   const TemporaryFolder folder;
   auto socket = gateway::AdminSocket::listen(folder.path(), *server_);
   ASSERT_TRUE(socket) << socket.error();
@@ -58,7 +59,7 @@ TEST_F(AdminSocket, WhoMayOpenTheAdminSocketNeedsNoToken) {
   remove.set_node_id(3);
   const auto removed = admin->write<v1::RemoveNodeResponse>(remove, kPatient);
   ASSERT_TRUE(std::holds_alternative<client::Done<v1::RemoveNodeResponse>>(removed));
-  // Over the network nothing of that is so, whoever asks.
+  // Over the network, RemoveNode fails even with a valid token, and GetStatus needs a token.
   const User alice = api_.create("alice");
   const auto cluster = v1::ClusterService::NewStub(grpc::CreateChannel(
       "127.0.0.1:" + std::to_string(server_->port()), grpc::InsecureChannelCredentials()));
@@ -75,12 +76,12 @@ TEST_F(AdminSocket, WhoMayOpenTheAdminSocketNeedsNoToken) {
   EXPECT_TRUE(admin->status(kPatient)) << "a connection that is open goes with the server";
 }
 
-TEST_F(AdminSocket, TheAdminSocketReplacesAStaleOneAndNothingElse) {
+TEST_F(AdminSocket, ReplacesStaleSocketButNoOtherFile) {
   const TemporaryFolder folder;
   const std::filesystem::path file = folder.path() + "/admin.sock";
   const auto stale = base::listen_locally(folder.path(), "admin.sock");
   ASSERT_TRUE(stale);
-  ::close(*stale);  // as by SIGKILL: the file stays
+  ::close(*stale);  // Leaves the socket file behind, as SIGKILL would.
   EXPECT_EQ(client::Admin::connect(folder.path()).error(), ECONNREFUSED);
   {
     const auto socket = gateway::AdminSocket::listen(folder.path(), *server_);
@@ -95,7 +96,7 @@ TEST_F(AdminSocket, TheAdminSocketReplacesAStaleOneAndNothingElse) {
   EXPECT_TRUE(std::filesystem::exists(file));
 }
 
-TEST_F(AdminSocket, TheAdminSocketWorksInAFolderWithALongName) {
+TEST_F(AdminSocket, WorksInFolderWithLongPath) {
   const TemporaryFolder folder;
   const std::string deep = folder.path() + "/" + std::string(120, 'd') + "/" + std::string(120, 'e');
   std::filesystem::create_directories(deep);

@@ -1,4 +1,5 @@
-// Unary Connect over a real socket: both codecs, every rule about headers, errors and their bodies.
+// Tests unary Connect calls over a real socket: both codecs, the header rules and the error responses. It
+// also covers /healthz, /readyz and /metrics.
 #include <google/protobuf/util/json_util.h>
 #include <sodium.h>
 
@@ -16,7 +17,7 @@ using ::testing::StartsWith;
 
 class Connect : public GatewayFixture {
  protected:
-  // The ErrorInfo of an error's body, which must be the JSON that Connect asks for.
+  // Extracts the ErrorInfo from an error response, and checks that the body has Connect's JSON error format.
   static v1::ErrorInfo info_of(const HttpReply& reply) {
     const std::string mark = R"("details":[{"type":"parley.v1.ErrorInfo","value":")";
     const auto begin = reply.body.find(mark);
@@ -41,7 +42,7 @@ class Connect : public GatewayFixture {
   }
 };
 
-TEST_F(Connect, AConversationInJson) {
+TEST_F(Connect, CreatesAccountAndSendsMessageInJson) {
   const auto created =
       post_json(kAccounts + "CreateAccount", R"({"name":"alice","password":"password one"})");
   ASSERT_EQ(created.status, 200) << created.body;
@@ -58,7 +59,7 @@ TEST_F(Connect, AConversationInJson) {
   EXPECT_THAT(sent.body, HasSubstr("\"position\":\""));
 }
 
-TEST_F(Connect, AConversationInProto) {
+TEST_F(Connect, CreatesAccountInProtobuf) {
   v1::CreateAccountRequest create;
   create.set_name("alice");
   create.set_password("password one");
@@ -71,7 +72,7 @@ TEST_F(Connect, AConversationInProto) {
   EXPECT_EQ(account.account().name(), "alice");
 }
 
-TEST_F(Connect, FalseAndZeroAndEmptyListsArePrinted) {
+TEST_F(Connect, JsonIncludesZeroValuesAndEmptyLists) {
   const User alice = api_.create("alice");
   const auto counts = post_json(kMessages + "GetUnreadCounts", "{}", alice.authorization());
   EXPECT_THAT(counts.body, HasSubstr(R"("counts":[])"));
@@ -85,7 +86,7 @@ TEST_F(Connect, UnknownFieldsAreIgnored) {
   EXPECT_EQ(answer.status, 200) << answer.body;
 }
 
-TEST_F(Connect, AnErrorIsJsonInBothCodecs) {
+TEST_F(Connect, ErrorBodyIsJsonForBothCodecs) {
   const User alice = api_.create("alice");
   v1::SendMessageRequest send;
   send.set_recipient("nobody");
@@ -111,7 +112,7 @@ struct Mapped {
   int status;
 };
 
-TEST_F(Connect, EveryCodeHasItsNameAndStatus) {
+TEST_F(Connect, MapsEveryErrorCodeToConnectNameAndHttpStatus) {
   const User alice = api_.create("alice");
   using base::Code;
   for (const Mapped& row :
@@ -141,7 +142,7 @@ TEST_F(Connect, EveryCodeHasItsNameAndStatus) {
   }
 }
 
-TEST_F(Connect, OtherTypesOfContentAre415) {
+TEST_F(Connect, UnsupportedContentTypeReturns415) {
   for (const std::string type :
        {"", "text/plain", "application/json; charset=latin1", "application/connect+json", "application/grpc",
         "application/x-www-form-urlencoded"}) {
@@ -156,7 +157,7 @@ TEST_F(Connect, OtherTypesOfContentAre415) {
       << "the type is right, the name is not";
 }
 
-TEST_F(Connect, OtherVerbsAre405AndChangeNothing) {
+TEST_F(Connect, NonPostRequestReturns405AndWritesNothing) {
   for (const char* verb : {"GET", "HEAD", "PUT", "DELETE", "PATCH", "TRACE"}) {
     const auto reply = ask(verb, kAccounts + "CreateAccount?connect=v1&encoding=json&message=%7B%7D");
     EXPECT_EQ(reply.status, 405) << verb;
@@ -165,7 +166,7 @@ TEST_F(Connect, OtherVerbsAre405AndChangeNothing) {
   EXPECT_EQ(api_.node.writes(), 0U);
 }
 
-TEST_F(Connect, WhatDoesNotExistIs404) {
+TEST_F(Connect, UnknownMethodOrPathReturns404) {
   const auto reply = post_json(kMessages + "Absent", "{}");
   EXPECT_EQ(reply.status, 404);
   EXPECT_EQ(info_of(reply).reason(), "NO_SUCH_METHOD");
@@ -174,7 +175,7 @@ TEST_F(Connect, WhatDoesNotExistIs404) {
   EXPECT_EQ(ask("GET", "/nothing").status, 404);
 }
 
-TEST_F(Connect, JsonThatDoesNotParseIsToldInWords) {
+TEST_F(Connect, MalformedJsonGetsDescriptiveError) {
   for (const std::string body : {"", "{", "[]", "\"text\"", R"({"name":1})", R"({"name":"a"}x)", "\x01\x02",
                                  R"({"name":["a"]})", "null"}) {
     const auto reply = post_json(kAccounts + "LogIn", body);
@@ -187,7 +188,7 @@ TEST_F(Connect, JsonThatDoesNotParseIsToldInWords) {
   EXPECT_EQ(post_json(kAccounts + "LogIn", R"({"x":)" + deep).status, 400);
 }
 
-TEST_F(Connect, TextThatIsNoUtf8IsToldInWords) {
+TEST_F(Connect, RejectsInvalidUtf8) {
   const auto json = post_json(kAccounts + "LogIn", "{\"name\":\"\xff\"}");
   EXPECT_EQ(json.status, 400);
   EXPECT_EQ(info_of(json).reason(), "INVALID_UTF8");
@@ -199,7 +200,7 @@ TEST_F(Connect, TextThatIsNoUtf8IsToldInWords) {
   EXPECT_EQ(half.status, 400) << "half of a surrogate pair: " << half.body;
 }
 
-TEST_F(Connect, TimeoutsHaveOneToTenDigits) {
+TEST_F(Connect, TimeoutHeaderMustHaveOneToTenDigits) {
   const User alice = api_.create("alice");
   for (const std::string text : {"", "x", "-1", "12345678901", "1.5", " ", "1 2", "+1"}) {
     const auto reply = post_json(kAccounts + "GetAccount", R"({"name":"alice"})", alice.authorization(),
@@ -220,7 +221,7 @@ TEST_F(Connect, TimeoutsHaveOneToTenDigits) {
             504);
 }
 
-TEST_F(Connect, OtherProtocolVersionsAndCompressionsAreRefused) {
+TEST_F(Connect, RejectsUnsupportedProtocolVersionAndCompression) {
   EXPECT_EQ(info_of(post_json(kAccounts + "LogIn", "{}", {}, {{"Connect-Protocol-Version", "2"}})).reason(),
             "PROTOCOL_VERSION");
   const auto packed = post_json(kAccounts + "LogIn", "{}", {}, {{"Content-Encoding", "br"}});
@@ -233,7 +234,7 @@ TEST_F(Connect, OtherProtocolVersionsAndCompressionsAreRefused) {
             200);
 }
 
-TEST_F(Connect, AdminMethodsAreRefusedHere) {
+TEST_F(Connect, RejectsAdminOperationsOverTheNetwork) {
   for (const char* method : {"AddNode", "RemoveNode", "ReplaceNode", "TransferLeadership", "VerifyNodes"}) {
     const auto reply =
         post_json(kCluster + method, "{}", api_.create("x" + std::to_string(method[2])).authorization());
@@ -242,7 +243,7 @@ TEST_F(Connect, AdminMethodsAreRefusedHere) {
   }
 }
 
-TEST_F(Connect, EveryUnaryMethodIsReachedByItsName) {
+TEST_F(Connect, RoutesEveryUnaryMethodByName) {
   for (const auto& method : service::methods()) {
     if (method.kind != service::MethodKind::unary) {
       continue;
@@ -254,7 +255,7 @@ TEST_F(Connect, EveryUnaryMethodIsReachedByItsName) {
   }
 }
 
-TEST_F(Connect, AClientThatGoesCancelsNoWrite) {
+TEST_F(Connect, ClientDisconnectDoesNotCancelWrite) {
   const User alice = api_.create("alice");
   const auto before = api_.node.writes();
   api_.node.hold_answers(true);
@@ -269,14 +270,14 @@ TEST_F(Connect, AClientThatGoesCancelsNoWrite) {
   EXPECT_TRUE(wait_until([&] { return api_.node.writes() == before + 1; }));
 }
 
-TEST_F(Connect, AClientThatOnlyStopsSendingGetsItsAnswer) {
+TEST_F(Connect, HalfClosedClientStillGetsResponse) {
   auto connection = connect();
   ASSERT_TRUE(connection.request("GET", "/healthz", {}));
   connection.finish_sending();
   EXPECT_EQ(connection.reply().value_or(HttpReply{}).status, 200);
 }
 
-TEST_F(Connect, EverythingCarriesTheHeadersOfSecurity) {
+TEST_F(Connect, EveryResponseHasSecurityHeaders) {
   for (const auto& reply : {ask("GET", "/healthz"), ask("GET", "/nothing"),
                             post_json(kAccounts + "LogIn", "{}"), post_json(kAccounts + "Absent", "{}")}) {
     EXPECT_THAT(reply.header("date"), ::testing::EndsWith(" GMT"));
@@ -288,7 +289,7 @@ TEST_F(Connect, EverythingCarriesTheHeadersOfSecurity) {
   }
 }
 
-// A node that only has a status, as one has that lost its majority.
+// A stub node that implements only status(). It reports no cluster, no majority and a full disk.
 class LonelyNode : public node::ChatNode {
  public:
   void write(chat::Command, node::Deadline, node::WriteCallback) override {}
@@ -311,7 +312,7 @@ class LonelyNode : public node::ChatNode {
   [[nodiscard]] std::int64_t server_time_unix_ms() const override { return 0; }
 };
 
-TEST_F(Connect, ANodeThatIsNotReadySaysWhy) {
+TEST_F(Connect, ReadyzListsReasonsWhenNodeIsNotReady) {
   LonelyNode lonely;
   auto gateway = *gateway::Gateway::listen({.listen = {"127.0.0.1", 0}, .advertise = {}, .limits = {}});
   gateway->serve(*api_.service, lonely, metrics_);
@@ -323,7 +324,7 @@ TEST_F(Connect, ANodeThatIsNotReadySaysWhy) {
   EXPECT_EQ(connection.ask("GET", "/healthz").status, 200);
 }
 
-TEST_F(Connect, MetricsCountWhatWasAnswered) {
+TEST_F(Connect, MetricsCountRequestsAndStreams) {
   const User alice = api_.create("alice");
   EXPECT_EQ(post_json(kAccounts + "GetAccount", R"({"name":"alice"})", alice.authorization()).status, 200);
   EXPECT_EQ(post_json(kAccounts + "GetAccount", R"({"name":"bob"})", alice.authorization()).status, 404);
@@ -346,7 +347,7 @@ TEST_F(Connect, MetricsCountWhatWasAnswered) {
   EXPECT_THAT(reply.body, Not(HasSubstr("alice")));
 }
 
-TEST_F(Connect, HealthAndReadiness) {
+TEST_F(Connect, ServesHealthzAndReadyz) {
   EXPECT_EQ(ask("GET", "/healthz").body, R"({"alive":true})");
   const auto ready = ask("GET", "/readyz");
   EXPECT_EQ(ready.status, 200);

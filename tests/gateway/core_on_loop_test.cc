@@ -1,4 +1,4 @@
-// The loop's thread as the core thread: when turns come, and when they end.
+// Tests running the core loop on the network thread's event loop: when iterations run, and when they stop.
 #include "gateway/core_on_loop.h"
 
 #include <gtest/gtest.h>
@@ -12,14 +12,14 @@
 namespace parley::gateway {
 namespace {
 
-TEST(CoreOnLoop, TurnsWhenWokenOrDueAndNotAfterItsEnd) {
+TEST(CoreOnEventLoop, IteratesWhenWokenOrDueButNotAfterEnd) {
   using std::chrono::milliseconds;
   const auto loop = std::make_shared<Loop>();
   loop->start();
   const auto core = core_on_loop(loop);
   std::atomic<int> turns = 0;
   std::atomic<milliseconds> every = milliseconds(std::chrono::hours(1));
-  core->wake();  // before there is a turn
+  core->wake();  // Harmless although no iteration callback is set yet.
   core->begin([&] {
     EXPECT_TRUE(core->is_this_thread());
     const auto next = std::chrono::steady_clock::now() + every.load();

@@ -1,4 +1,5 @@
-// Files by GET, where something is amiss; tests/operating/files_suite.py has the rest.
+// Tests file downloads by HTTP GET: failures, conditional requests, content types, priorities and slow
+// clients. tests/operating/files_suite.py covers the normal cases.
 #include <sys/socket.h>
 
 #include <chrono>
@@ -16,6 +17,7 @@ namespace {
 
 using parley::testing::wait_until;
 
+// Creates a file of two chunks and uploads only the first chunk.
 class Downloads : public GatewayFixture {
  protected:
   void SetUp() override {
@@ -44,13 +46,13 @@ class Downloads : public GatewayFixture {
   std::string path_;
 };
 
-TEST_F(Downloads, WhatNoMajorityHasStoredIsNotComplete) {
+TEST_F(Downloads, FileIsIncompleteUntilMajorityStoresEveryChunk) {
   api_.node.blobs().puts_end = std::unexpected(base::Error{.code = base::Code::unavailable});
   EXPECT_FALSE(write(1));
   EXPECT_EQ(connect().ask("GET", path_).body, "This file is not uploaded to its end.\n");
 }
 
-TEST_F(Downloads, ALinkIsGoodForAnHour) {
+TEST_F(Downloads, DownloadLinkExpiresAfterAnHour) {
   ASSERT_TRUE(write(1));
   auto connection = connect();
   EXPECT_TRUE(connection.ask("GET", path_).body == content_);
@@ -60,24 +62,26 @@ TEST_F(Downloads, ALinkIsGoodForAnHour) {
   EXPECT_EQ(connection.ask("GET", path_).status, 401);
 }
 
-TEST_F(Downloads, NoPartOfOneRestsOnAStateThatIsBehind) {
+TEST_F(Downloads, SucceedsWhileStaleReadsLagBehind) {
   api_.node.freeze_stale_reads(true);
   ASSERT_TRUE(write(1));
   EXPECT_TRUE(connect().ask("GET", path_).body == content_);
   api_.node.freeze_stale_reads(false);
 }
 
-TEST_F(Downloads, OneThatCannotGoOnIsNotTakenForWhole) {
+TEST_F(Downloads, MissingChunkAbortsDownloadVisibly) {
   ASSERT_TRUE(write(1));
   api_.node.blobs().kept.erase(blobs::make_blob("end").hash);
   auto connection = connect();
   EXPECT_EQ(connection.ask("GET", path_, {{"Range", "bytes=-1"}}).status, 500);
   ASSERT_TRUE(connection.request("GET", path_, {}));
-  ASSERT_TRUE(connection.request("GET", "/healthz", {}));  // its answer would be taken for the rest
+  // If the connection stayed open, the client would mistake the response to this request for the rest of the
+  // file.
+  ASSERT_TRUE(connection.request("GET", "/healthz", {}));
   EXPECT_FALSE(connection.reply());
 }
 
-// Complete files of any name, type and size.
+// Provides complete uploaded files of any name, type and size.
 class FileServing : public GatewayFixture {
  protected:
   static constexpr std::size_t kMib = 1024UL * 1024;
@@ -88,7 +92,7 @@ class FileServing : public GatewayFixture {
         [](node::NodeStatus& status) { status.newest_common_command = chat::kNewestCommand; });
   }
 
-  // Returns the file's id.
+  // Uploads a file and returns its id.
   std::string upload(std::size_t size_bytes, const std::string& name = "a.pdf",
                      const std::string& type = "") {
     v1::CreateFileRequest create;
@@ -160,7 +164,7 @@ TEST_F(FileServing, ConditionalRequestsFollowRfc9110) {
   EXPECT_EQ(ask("HEAD", "/files/" + id, authorized({{"Range", "bytes=6-"}})).header("content-length"), "10");
 }
 
-TEST_F(FileServing, SoundAndVideoAreServedInlineUnderTheirStandardType) {
+TEST_F(FileServing, AudioAndVideoAreServedInlineWithStandardContentType) {
   const std::vector<std::tuple<std::string, std::string, std::string>> cases = {
       {"a.m4a", "audio/x-m4a", "audio/mp4"},
       {"a.aac", "audio/aac", "audio/aac"},
@@ -179,13 +183,13 @@ TEST_F(FileServing, SoundAndVideoAreServedInlineUnderTheirStandardType) {
             "application/octet-stream");
 }
 
-TEST_F(FileServing, ACallOvertakesADownloadOfAnyPriority) {
+TEST_F(FileServing, CallOvertakesDownloadOfAnyPriority) {
   const RawHttp2 client(port(), kSmallBufferBytes);
   client.request(1, "/files/" + upload(6 * kMib), authorized({{"priority", "u=0, i"}}));
   EXPECT_LT(bytes_ahead_of_a_call(client), kMib / 2);
 }
 
-TEST_F(FileServing, ACallOvertakesChunksOfReadFile) {
+TEST_F(FileServing, CallOvertakesReadFileResponses) {
   const std::string body = R"({"fileId":)" + upload(base::kChunkBytes) + "}";
   const RawHttp2 client(port(), kSmallBufferBytes);
   for (std::uint32_t stream = 1; stream < 16; stream += 2) {
@@ -195,8 +199,8 @@ TEST_F(FileServing, ACallOvertakesChunksOfReadFile) {
   EXPECT_LT(bytes_ahead_of_a_call(client), kMib / 2);
 }
 
-// The slow part of each download outlasts all timeouts. A test tries again if the machine pauses its client
-// for longer than the write timeout.
+// Uses timeouts that are all shorter than the slow part of each download. A test retries its download,
+// because it fails if the machine pauses the client for longer than the write timeout.
 class SlowDownloads : public FileServing {
  protected:
   static constexpr std::size_t kPieceBytes = 16UL * 1024;
@@ -215,7 +219,7 @@ class SlowDownloads : public FileServing {
 };
 
 TEST_F(SlowDownloads, CompleteOverHttp1) {
-  const std::string path = "/files/" + upload(6 * kMib);  // more than the kernel's send buffer
+  const std::string path = "/files/" + upload(6 * kMib);  // Larger than the kernel's send buffer.
   const auto download = [&] {
     const HttpConnection connection = connect(kSmallBufferBytes);
     connection.request("GET", path, authorized());

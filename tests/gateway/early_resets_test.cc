@@ -1,4 +1,5 @@
-// Resets of streams that were never begun, as gRPC's clients send them for calls that they cancel at once.
+// Tests RST_STREAM frames for HTTP/2 streams that were never opened. gRPC's core library sends such a frame
+// when a call is cancelled before its headers were sent.
 #include "gateway/early_resets.h"
 
 #include <gtest/gtest.h>
@@ -25,7 +26,7 @@ std::string frame(char type, char stream, const std::string& content, char flags
 
 std::string reset(char stream) { return frame(kReset, stream, {0, 0, 0, 8}); }
 
-TEST(EarlyResets, AreLeftOutHoweverTheBytesCome) {
+TEST(IdleStreamResetFilter, DropsIdleResetsHoweverInputIsSplit) {
   const std::string begun = std::string(kGreeting) + frame(kSettings, 0, "") + frame(kHeaders, 3, "head");
   const std::string later = frame(kData, 3, reset(9)) + reset(3) + reset(1) + frame(kHeaders, 7, "head");
   const std::string all = begun + reset(5) + later + reset(9) + reset(11) + reset(7);
@@ -42,10 +43,11 @@ TEST(EarlyResets, AreLeftOutHoweverTheBytesCome) {
 
 class Http2 : public GatewayFixture {};
 
-TEST_F(Http2, AResetOfWhatNeverBeganEndsNothing) {
+TEST_F(Http2, ResetOfIdleStreamIsIgnoredForGrpcCoreClients) {
   const HttpConnection connection = connect();
-  constexpr char kEndOfAll = 5;                                 // of the headers, and of the stream
+  constexpr char kEndOfAll = 5;                                 // END_HEADERS | END_STREAM
   const std::string get = "\x82\x86\x04\x08/healthz\x01\x01x";  // HPACK: GET, http, path, authority
+  // The server recognises gRPC's core library by its private setting 0xfe03.
   const std::string grpc_core_setting = {'\xfe', 3, 0, 0, 0, 1};
   ASSERT_TRUE(connection.send(std::string(kGreeting) + frame(kSettings, 0, grpc_core_setting) + reset(1) +
                               frame(kHeaders, 3, get, kEndOfAll)));
@@ -58,7 +60,7 @@ TEST_F(Http2, AResetOfWhatNeverBeganEndsNothing) {
   }
 }
 
-TEST_F(Http2, AResetOfAnIdleStreamIsAProtocolErrorForOtherClients) {
+TEST_F(Http2, ResetOfIdleStreamIsProtocolErrorForOtherClients) {
   const RawHttp2 client(port());
   client.send({RawHttp2::Type::reset, 1, {0, 0, 0, 8}});
   client.request(3, "/healthz", {});

@@ -1,4 +1,5 @@
-// GatewayFixture: a Gateway on loopback before a Service on a LocalNode. Owned by: a test. One thread.
+// GatewayFixture runs a Gateway on a loopback port, in front of a Service on a LocalNode, and provides
+// helpers for HTTP/1.1 requests. Used only on the test's thread.
 #pragma once
 
 #include <gmock/gmock.h>
@@ -41,7 +42,7 @@ class GatewayFixture : public ::testing::Test {
     return HttpConnection("127.0.0.1", port(), receive_buffer_bytes);
   }
 
-  // On a connection of its own.
+  // Sends one request on a new connection and returns the response.
   [[nodiscard]] HttpReply ask(std::string_view verb, std::string_view target, const Headers& headers = {},
                               std::string_view body = {}) const {
     return connect().ask(verb, target, headers, body);
@@ -55,7 +56,7 @@ class GatewayFixture : public ::testing::Test {
     return ask("POST", target, headers, body);
   }
 
-  // Begins a stream, and takes its head.
+  // Starts a streaming call on `connection` and returns the response's status and headers.
   static HttpReply begin_stream(HttpConnection& connection, const std::string& method, const User& user,
                                 const std::string& type, std::string_view message, Headers headers = {}) {
     headers.emplace_back("Content-Type", type);
@@ -66,6 +67,7 @@ class GatewayFixture : public ::testing::Test {
     return head.value_or(HttpReply{});
   }
 
+  // Returns `options` with a callback that records every call in `metrics_`.
   service::ServiceOptions counted(service::ServiceOptions options) {
     options.on_answer = [this](const auto& method, base::Code code, auto took) {
       metrics_.on_answer(method, code, took);

@@ -1,5 +1,5 @@
-// The API over real gRPC on loopback: bytes in and out, errors with details, streams, limits, garbage,
-// stopping.
+// Tests the API with a real gRPC client on loopback: calls, error details, streams, reflection, health
+// checks, limits and shutdown.
 #include <arpa/inet.h>
 #include <gmock/gmock.h>
 #include <google/protobuf/descriptor.h>
@@ -52,7 +52,7 @@ class RpcServer : public ::testing::Test {
 
   [[nodiscard]] std::string target() const { return "127.0.0.1:" + std::to_string(server_->port()); }
 
-  // A call by its path, with whatever bytes.
+  // Makes a unary call to `path` with `bytes` as the request message, which need not be valid.
   grpc::Status call_raw(const std::string& path, const std::string& bytes, std::string* answer = nullptr,
                         const std::string& authorization = {}) {
     grpc::CompletionQueue queue;
@@ -78,7 +78,7 @@ class RpcServer : public ::testing::Test {
     return status;
   }
 
-  // For a watcher of `user` who does not read: gRPC's window fills, then the queue, and then the watch ends.
+  // Sends messages until the unread watch of `user` overflows gRPC's window and the server's queue, and ends.
   void fill_up(const User& user) {
     const std::string body(base::kMaxBodyBytes, 'x');
     EXPECT_TRUE(wait_until(
@@ -108,7 +108,7 @@ base::Error details(const grpc::Status& status) {
   return error.value_or(base::Error{});
 }
 
-TEST_F(RpcServer, AConversation) {
+TEST_F(RpcServer, CreatesAccountAndSendsMessage) {
   v1::CreateAccountRequest create;
   create.set_name("alice");
   create.set_password("password one");
@@ -127,7 +127,7 @@ TEST_F(RpcServer, AConversation) {
   EXPECT_EQ(sent.message().body(), "hello");
 }
 
-TEST_F(RpcServer, AnErrorCarriesItsInfoInTheDetails) {
+TEST_F(RpcServer, ErrorDetailsContainErrorInfo) {
   grpc::ClientContext context;
   v1::LogInRequest request;
   request.set_name("two words");
@@ -141,7 +141,7 @@ TEST_F(RpcServer, AnErrorCarriesItsInfoInTheDetails) {
   EXPECT_EQ(error.message, status.error_message());
 }
 
-TEST_F(RpcServer, EveryMethodIsReachedByItsName) {
+TEST_F(RpcServer, RoutesEveryMethodByName) {
   for (const auto& method : service::methods()) {
     const auto path = "/" + std::string(method.service) + "/" + std::string(method.name);
     const auto status = call_raw(path, "");
@@ -152,7 +152,7 @@ TEST_F(RpcServer, EveryMethodIsReachedByItsName) {
   EXPECT_EQ(absent.error_code(), grpc::StatusCode::UNIMPLEMENTED);
 }
 
-TEST_F(RpcServer, TextThatIsNoUtf8ReachesOurOwnRules) {
+TEST_F(RpcServer, InvalidUtf8ErrorNamesTheField) {
   for (const auto& method : service::methods()) {
     const auto* type = google::protobuf::DescriptorPool::generated_pool()->FindMessageTypeByName(
         "parley.v1." + std::string(method.name) + "Request");
@@ -183,7 +183,7 @@ TEST_F(RpcServer, ReflectionListsTheServices) {
   EXPECT_TRUE(talk.end().ok());
 }
 
-TEST_F(RpcServer, ReflectionDescribesWhatIsServedWithAllThatItImports) {
+TEST_F(RpcServer, ReflectionReturnsDescriptorsWithTheirImports) {
   ReflectionTalk talk(channel_);
   const auto by_symbol = talk.ask(reflection_request(4, "parley.v1.MessageService"));
   ASSERT_TRUE(by_symbol);
@@ -201,13 +201,13 @@ TEST_F(RpcServer, ReflectionDescribesWhatIsServedWithAllThatItImports) {
   EXPECT_THAT(*nothing_asked, HasSubstr("asks nothing"));
 }
 
-TEST_F(RpcServer, ReflectionRefusesWhatDoesNotParse) {
+TEST_F(RpcServer, ReflectionRejectsMalformedRequest) {
   ReflectionTalk talk(channel_);
   EXPECT_FALSE(talk.ask("\x3a\x7f"));
   EXPECT_EQ(talk.end().error_code(), grpc::StatusCode::INVALID_ARGUMENT);
 }
 
-TEST_F(RpcServer, ReflectionRefusesWhatIsTooLarge) {
+TEST_F(RpcServer, ReflectionRejectsOversizedRequest) {
   ReflectionTalk talk(channel_);
   EXPECT_FALSE(talk.ask(std::string(5 * base::kMaxRequestBytes, 'x')));
   const auto status = talk.end();
@@ -215,7 +215,7 @@ TEST_F(RpcServer, ReflectionRefusesWhatIsTooLarge) {
   EXPECT_EQ(details(status).reason, "REQUEST_TOO_LARGE");
 }
 
-TEST_F(RpcServer, HealthSaysServing) {
+TEST_F(RpcServer, HealthCheckReportsServing) {
   std::string answer;
   ASSERT_TRUE(call_raw("/grpc.health.v1.Health/Check", "", &answer).ok());
   EXPECT_EQ(answer, "\x08\x01");
@@ -230,7 +230,7 @@ grpc::Status check_health(const std::shared_ptr<grpc::Channel>& channel, const s
   return health->Check(&context, request, &response);
 }
 
-TEST_F(RpcServer, HealthKnowsTheNamesOfTheServices) {
+TEST_F(RpcServer, HealthCheckAcceptsOnlyKnownServiceNames) {
   using grpc::health::v1::HealthCheckResponse;
   HealthCheckResponse response;
   ASSERT_TRUE(check_health(channel_, "parley.v1.MessageService", response).ok());
@@ -239,7 +239,7 @@ TEST_F(RpcServer, HealthKnowsTheNamesOfTheServices) {
             grpc::StatusCode::NOT_FOUND);
 }
 
-TEST_F(RpcServer, WhoWatchesHealthIsToldOfTheEnd) {
+TEST_F(RpcServer, HealthWatchReportsNotServingOnShutdown) {
   using grpc::health::v1::HealthCheckResponse;
   const auto health = grpc::health::v1::Health::NewStub(channel_);
   grpc::ClientContext context;
@@ -263,8 +263,8 @@ TEST_F(RpcServer, WhoWatchesHealthIsToldOfTheEnd) {
   stopping.join();
 }
 
-// By the length that their first bytes tell, whatever is called.
-TEST_F(RpcServer, RequestsThatAreTooLargeAreRefusedByTheNameOfTheLimit) {
+// The server rejects these requests by the length in their envelope header, whichever method is called.
+TEST_F(RpcServer, OversizedRequestErrorStatesTheLimit) {
   for (const char* path : {"/parley.v1.MessageService/SendMessage", "/parley.v1.MessageService/Watch",
                            "/grpc.health.v1.Health/Check", "/grpc.health.v1.Health/Watch"}) {
     for (const std::size_t size_bytes :
@@ -301,7 +301,7 @@ TEST_F(RpcServer, GzipIsTheOnlyCompressionAndIsLimitedAfterInflating) {
   EXPECT_TRUE(send(GRPC_COMPRESS_GZIP, base::kMaxBodyBytes).ok());
 }
 
-TEST_F(RpcServer, TheCallersDeadlineIsKept) {
+TEST_F(RpcServer, CallFailsAtClientDeadline) {
   const User alice = api_.create("alice");
   api_.node.hold_answers(true);
   grpc::ClientContext context;
@@ -325,7 +325,7 @@ int connect_to(std::uint16_t port) {
   return fd;
 }
 
-TEST_F(RpcServer, GarbageOnThePortHarmsNobody) {
+TEST_F(RpcServer, SurvivesRandomBytesOnThePort) {
   std::mt19937 random(7);
   for (int round = 0; round < 50; ++round) {
     std::string bytes = round % 2 == 0 ? "" : "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n";
@@ -340,7 +340,7 @@ TEST_F(RpcServer, GarbageOnThePortHarmsNobody) {
   EXPECT_TRUE(call_raw("/grpc.health.v1.Health/Check", "", &answer).ok());
 }
 
-TEST_F(RpcServer, AWatchBringsEventsAndEndsWhenItsReaderGoes) {
+TEST_F(RpcServer, WatchDeliversEventsAndEndsWhenClientCancels) {
   const User alice = api_.create("alice");
   {
     grpc::ClientContext context;
@@ -358,9 +358,9 @@ TEST_F(RpcServer, AWatchBringsEventsAndEndsWhenItsReaderGoes) {
   EXPECT_TRUE(wait_until([&] { return api_.node.watchers() == 0; }));
 }
 
-// What is there when it begins comes at once. The deadline is before the server's own keepalive would bring
-// it.
-TEST_F(RpcServer, AWatchThatMissedMessagesGetsThemAtOnce) {
+// Replayed events must be flushed immediately. The deadline expires before the server's keepalive ping, which
+// would flush them too.
+TEST_F(RpcServer, ResumedWatchReplaysMissedMessagesImmediately) {
   const User alice = api_.create("alice");
   v1::WatchRequest from;
   from.set_after_position(api_.send(alice, "alice", "seen").id());
@@ -381,7 +381,7 @@ TEST_F(RpcServer, AWatchThatMissedMessagesGetsThemAtOnce) {
   EXPECT_FALSE(stream->Finish().ok());
 }
 
-TEST_F(RpcServer, AWatchThatIsRefusedSaysWhy) {
+TEST_F(RpcServer, WatchWithoutTokenFailsWithReason) {
   grpc::ClientContext context;
   const auto stream = messages_->Watch(&context, v1::WatchRequest());
   v1::WatchResponse response;
@@ -391,7 +391,7 @@ TEST_F(RpcServer, AWatchThatIsRefusedSaysWhy) {
   EXPECT_EQ(details(status).reason, "TOKEN_MISSING");
 }
 
-TEST_F(RpcServer, ManyCallsAtOnce) {
+TEST_F(RpcServer, ServesManyConcurrentCalls) {
   const User alice = api_.create("alice");
   constexpr int kCalls = 500;
   grpc::CompletionQueue queue;
@@ -417,8 +417,8 @@ TEST_F(RpcServer, ManyCallsAtOnce) {
   }
 }
 
-// Who cancels much is no attacker, and takes nothing from others on the same connection.
-TEST_F(RpcServer, AStreamLivesOnBesideManyCancelledCalls) {
+// The server must not treat many cancellations as an attack and close the connection that the watch uses.
+TEST_F(RpcServer, StreamSurvivesManyCancelledCallsOnItsConnection) {
   const User alice = api_.create("alice");
   grpc::ClientContext watching;
   authorize(watching, alice);
@@ -451,7 +451,7 @@ TEST_F(RpcServer, AStreamLivesOnBesideManyCancelledCalls) {
   EXPECT_FALSE(stream->Finish().ok());
 }
 
-TEST_F(RpcServer, StoppingEndsStreamsAndAnswersWhatIsUnderWay) {
+TEST_F(RpcServer, StopEndsStreamsAndFailsPendingCalls) {
   const User alice = api_.create("alice");
   grpc::ClientContext watch_context;
   authorize(watch_context, alice);
@@ -475,10 +475,10 @@ TEST_F(RpcServer, StoppingEndsStreamsAndAnswersWhatIsUnderWay) {
   while (stream->Read(&response)) {
   }
   EXPECT_EQ(stream->Finish().error_code(), grpc::StatusCode::UNAVAILABLE);
-  api_.node.hold_answers(false);  // answers come after all: nobody is there, nothing breaks
+  api_.node.hold_answers(false);  // The late responses must be dropped safely.
 }
 
-TEST_F(RpcServer, BeforeItServesCallsWaitAndHealthSaysSo) {
+TEST_F(RpcServer, DuringStartupCallsWaitAndHealthReportsNotServing) {
   auto listening = gateway::Gateway::listen(loopback());
   ASSERT_TRUE(listening);
   channel_ = grpc::CreateChannel("127.0.0.1:" + std::to_string((*listening)->port()),
@@ -494,7 +494,7 @@ TEST_F(RpcServer, BeforeItServesCallsWaitAndHealthSaysSo) {
   waiting.join();
 }
 
-TEST_F(RpcServer, APortThatIsTakenIsAnError) {
+TEST_F(RpcServer, ListenFailsIfPortIsInUse) {
   const auto second = gateway::Gateway::listen(
       {.listen = {"127.0.0.1", server_->port()}, .clients = {}, .advertise = {}, .limits = {}});
   ASSERT_FALSE(second);
@@ -506,7 +506,7 @@ class SlowWatcher : public RpcServer {
   SlowWatcher() : RpcServer({.cut_off_grace = 60s, .max_queued_events = 16}) {}
 };
 
-TEST_F(SlowWatcher, IsCutOffAndToldSo) {
+TEST_F(SlowWatcher, IsCutOffWithStreamTooSlowError) {
   const User alice = api_.create("alice");
   grpc::ClientContext context;
   authorize(context, alice);
@@ -529,7 +529,7 @@ class DeafWatcher : public RpcServer {
   DeafWatcher() : RpcServer({.cut_off_grace = 50ms, .max_queued_events = 16}) {}
 };
 
-TEST_F(DeafWatcher, IsCancelledAfterAGrace) {
+TEST_F(DeafWatcher, IsCancelledAfterGracePeriod) {
   const User alice = api_.create("alice");
   grpc::ClientContext context;
   authorize(context, alice);
@@ -543,7 +543,7 @@ TEST_F(DeafWatcher, IsCancelledAfterAGrace) {
   EXPECT_FALSE(stream->Finish().ok());
 }
 
-// Calls of a client that asks for pages of a mebibyte each, and makes no room for them.
+// Provides a client that requests 1 MiB pages of messages and does not open its window to receive them.
 class UnreadAnswers : public RpcServer {
  protected:
   explicit UnreadAnswers(const gateway::GatewayLimits& limits = {.cut_off_grace = 60s})
@@ -553,7 +553,7 @@ class UnreadAnswers : public RpcServer {
       (void)api_.send(alice_, "alice", body);
     }
     grpc::ChannelArguments arguments;
-    arguments.SetInt(GRPC_ARG_HTTP2_BDP_PROBE, 0);  // or the window grows by itself
+    arguments.SetInt(GRPC_ARG_HTTP2_BDP_PROBE, 0);  // Stops gRPC from enlarging the window.
     stub_ = v1::MessageService::NewStub(
         grpc::CreateCustomChannel(target(), grpc::InsecureChannelCredentials(), arguments));
   }
@@ -564,7 +564,7 @@ class UnreadAnswers : public RpcServer {
     return options;
   }
 
-  // One call, of which nothing but the head of the answer is read before the end.
+  // A call of which only the response headers are read until finish() is called.
   struct Unread {
     grpc::ClientContext context;
     grpc::CompletionQueue queue;
@@ -584,7 +584,7 @@ class UnreadAnswers : public RpcServer {
     }
   };
 
-  // Its answer, or the refusal, has come in part.
+  // Starts a call and waits for the headers of its response, which may be an error.
   [[nodiscard]] std::unique_ptr<Unread> ask() const {
     auto unread = std::make_unique<Unread>();
     authorize(unread->context, alice_);
@@ -624,7 +624,7 @@ class UnreadAnswers : public RpcServer {
   std::unique_ptr<v1::MessageService::Stub> stub_;
 };
 
-TEST_F(UnreadAnswers, AreBoundedTogether) {
+TEST_F(UnreadAnswers, AreLimitedInTotalSize) {
   EXPECT_TRUE(list().ok());
   std::vector<std::unique_ptr<Unread>> unread;
   for (int i = 0; i < 12; ++i) {
@@ -656,20 +656,20 @@ class HurriedAnswers : public UnreadAnswers {
   HurriedAnswers() : UnreadAnswers({.answer_timeout = 300ms}) {}
 };
 
-TEST_F(HurriedAnswers, AreGivenUpAfterAWhile) {
+TEST_F(HurriedAnswers, DropsUnreadResponse) {
   const auto unread = ask();
   EXPECT_TRUE(wait_until([&] { return waiting_bytes() == 0; })) << "nothing is kept for it";
   EXPECT_FALSE(unread->end().ok());
   EXPECT_TRUE(wait_until([&] { return send().ok(); })) << "others are answered in that time";
 }
 
-TEST_F(HurriedAnswers, SoIsTheRestOfAStreamThatHasEnded) {
+TEST_F(HurriedAnswers, DropsUnreadRestOfEndedStream) {
   const User bob = api_.create("bob");
   grpc::ClientContext context;
   authorize(context, bob);
   const auto stream = stub_->Watch(&context, v1::WatchRequest());
   ASSERT_TRUE(wait_until([&] { return api_.node.watchers() == 1; }));
-  for (int i = 0; i < 16; ++i) {  // more than the window, less than the queue
+  for (int i = 0; i < 16; ++i) {  // Overflows the window, but not the server's queue.
     (void)api_.send(bob, "bob", std::string(base::kMaxBodyBytes, 'x'));
   }
   ASSERT_TRUE(wait_until([&] { return waiting_bytes() > 0; }));
@@ -683,7 +683,7 @@ TEST_F(HurriedAnswers, SoIsTheRestOfAStreamThatHasEnded) {
   EXPECT_FALSE(stream->Finish().ok());
 }
 
-TEST_F(UnreadAnswers, OfStreamsCountToo) {
+TEST_F(UnreadAnswers, IncludeQueuedStreamEvents) {
   grpc::ClientContext context;
   authorize(context, alice_);
   const auto stream = stub_->Watch(&context, v1::WatchRequest());
@@ -711,7 +711,7 @@ class FewStreams : public RpcServer {
   FewStreams() : RpcServer({.max_health_watches = 1, .max_reflections = 1}) {}
 };
 
-TEST_F(FewStreams, WatchesOfHealthAreBounded) {
+TEST_F(FewStreams, LimitHealthWatches) {
   const auto health = grpc::health::v1::Health::NewStub(channel_);
   grpc::health::v1::HealthCheckResponse response;
   {
@@ -738,7 +738,7 @@ TEST_F(FewStreams, WatchesOfHealthAreBounded) {
   }));
 }
 
-TEST_F(FewStreams, StreamsOfReflectionAreBounded) {
+TEST_F(FewStreams, LimitReflectionStreams) {
   ReflectionTalk first(channel_);
   EXPECT_TRUE(first.ask(reflection_request(7, "*")));
   {
@@ -756,16 +756,16 @@ class HurriedReflection : public RpcServer {
   HurriedReflection() : RpcServer({.write_timeout = 300ms, .max_reflections = 1}) {}
 };
 
-TEST_F(HurriedReflection, WhoDoesNotReadIsGivenUpAfterAWhile) {
+TEST_F(HurriedReflection, EndsStreamThatClientDoesNotRead) {
   grpc::ChannelArguments arguments;
-  arguments.SetInt(GRPC_ARG_HTTP2_BDP_PROBE, 0);  // or the window grows by itself
-  // Once more where the machine stood still for so long that this one was given up, too.
+  arguments.SetInt(GRPC_ARG_HTTP2_BDP_PROBE, 0);  // Stops gRPC from enlarging the window.
+  // Retry if the machine pauses for so long that even the first response times out.
   std::optional<ReflectionTalk> deaf;
   ASSERT_TRUE(wait_until([&] {
     deaf.emplace(grpc::CreateCustomChannel(target(), grpc::InsecureChannelCredentials(), arguments));
     return deaf->ask(reflection_request(7, "*")).has_value();
   })) << "it has the one place";
-  for (int i = 0; i < 200; ++i) {  // the answers are far more than the window
+  for (int i = 0; i < 200; ++i) {  // The responses far exceed the window.
     (void)deaf->say(reflection_request(4, "parley.v1.MessageService"));
   }
   EXPECT_TRUE(wait_until([&] { return ReflectionTalk(channel_).end().ok(); }));
@@ -774,8 +774,8 @@ TEST_F(HurriedReflection, WhoDoesNotReadIsGivenUpAfterAWhile) {
   EXPECT_FALSE(deaf->end().ok());
 }
 
-// The time is each answer's, not the stream's. (Once more where the machine stood still for so long.)
-TEST_F(HurriedReflection, WhoReadsMayGoOn) {
+// The timeout applies to each response, not to the stream. The test retries in case the machine pauses.
+TEST_F(HurriedReflection, KeepsStreamThatClientReads) {
   EXPECT_TRUE(wait_until([&] {
     ReflectionTalk talk(channel_);
     const auto end = std::chrono::steady_clock::now() + 1s;

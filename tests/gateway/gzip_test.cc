@@ -50,7 +50,7 @@ TEST_F(Gzip, TheSizeLimitAppliesToTheInflatedBytes) {
   }
 }
 
-TEST_F(Gzip, SeveralMembersAreOneMessage) {
+TEST_F(Gzip, ConcatenatedGzipMembersFormOneMessage) {
   EXPECT_EQ(get_account(gzipped(R"({"name":)") + gzipped(R"("alice"})")).status, 200);
 }
 
@@ -73,7 +73,7 @@ TEST_F(Gzip, AnEmptyBodyIsNotInflated) {
       200);
 }
 
-TEST_F(Gzip, AStreamsEnvelopeSaysWhetherItsMessageIsCompressed) {
+TEST_F(Gzip, EnvelopeFlagDecidesWhetherStreamRequestIsInflated) {
   const std::string large = "{}" + std::string(100'000, ' ');
   for (const auto& [type, header] :
        Headers{{kStreamJson, "Connect-Content-Encoding"}, {"application/grpc-web+json", "Grpc-Encoding"}}) {

@@ -1,4 +1,4 @@
-// gRPC's health follows the node's readiness, as /readyz does.
+// Tests the conditions for a node to be ready, and that gRPC's health service follows them as /readyz does.
 #include <grpcpp/grpcpp.h>
 #include <gtest/gtest.h>
 
@@ -16,7 +16,7 @@ namespace {
 using grpc::health::v1::HealthCheckRequest;
 using grpc::health::v1::HealthCheckResponse;
 
-// A node that the test makes ready or not.
+// A node that is ready only while the test sets `has_majority`.
 class WaveringNode : public LocalNode {
  public:
   using LocalNode::LocalNode;
@@ -30,15 +30,16 @@ class WaveringNode : public LocalNode {
   std::atomic<bool> has_majority = false;
 };
 
-// A node came back without its log; the next one is restarted as soon as this one is ready.
-TEST(Readiness, IsThatOfAVoter) {
+// In a rolling restart, the next node stops as soon as this one reports ready. So a node that came back
+// without its log must not be ready until it is a voter again.
+TEST(Readiness, RequiresBeingVoterExceptInTwoNodeCluster) {
   const TemporaryFolder folder;
   const LocalNode node(folder.path());
   node::NodeStatus status = node.status();
   EXPECT_TRUE(node::why_not_ready(status).empty());
   status.nodes.front().is_voter = false;
   EXPECT_EQ(node::why_not_ready(status).size(), 1U);
-  // Beside a lone voter it will not vote before there is a third.
+  // A learner beside a single voter is ready, because it is not promoted until a third node joins.
   status.nodes.push_back({.id = base::NodeId(9)});
   EXPECT_TRUE(node::why_not_ready(status).empty());
   status.nodes.push_back({.id = base::NodeId(8), .is_voter = false});

@@ -1,5 +1,5 @@
-// HttpConnection: a client's end of one connection of HTTP/1.1, on plain sockets, so that a test can also
-// send what no proper client would. Owned by: a test. One thread.
+// HttpConnection is a blocking HTTP/1.1 client for one connection. It uses a plain socket, so that a test can
+// also send bytes that no well-behaved client would send. Not thread-safe.
 #pragma once
 
 #include <cstdint>
@@ -16,7 +16,7 @@ using Headers = std::vector<std::pair<std::string, std::string>>;
 
 struct HttpReply {
   int status = 0;
-  std::map<std::string, std::string> headers;  // names in lower case
+  std::map<std::string, std::string> headers;  // The names are in lower case.
   std::string body;
   [[nodiscard]] std::string header(const std::string& name) const {
     const auto found = headers.find(name);
@@ -24,6 +24,7 @@ struct HttpReply {
   }
 };
 
+// One framed message of a Connect or gRPC-Web stream.
 struct Envelope {
   std::uint8_t flags = 0;
   std::string message;
@@ -31,48 +32,52 @@ struct Envelope {
 
 class HttpConnection {
  public:
-  // `receive_buffer_bytes` 0: the system's. Whoever cannot connect finds a connection that is closed.
+  // If `receive_buffer_bytes` is 0, the socket keeps the system's default. If connecting fails, the object
+  // behaves like a closed connection.
   explicit HttpConnection(const std::string& host, std::uint16_t port, int receive_buffer_bytes = 0);
   ~HttpConnection();
   HttpConnection(const HttpConnection&) = delete;
   HttpConnection& operator=(const HttpConnection&) = delete;
 
-  // False: the connection is of no use any more.
+  // Both methods return false if the bytes could not be sent, after which the connection is unusable.
   bool send(std::string_view bytes) const;
   bool request(std::string_view verb, std::string_view target, const Headers& headers,
                std::string_view body = {}) const;
   void finish_sending() const;
 
-  // Nothing: the connection ended, or nothing came for a minute.
+  // The next three methods return nullopt if the connection ends or nothing arrives for a minute. Set
+  // `is_head` to read the response to a HEAD request, which has no body.
   [[nodiscard]] std::optional<HttpReply> reply(bool is_head = false);
-  // The head alone, of a stream.
+  // Reads only the status and the headers, so that the body can be read as a stream of envelopes.
   [[nodiscard]] std::optional<HttpReply> reply_head();
   [[nodiscard]] std::optional<Envelope> envelope();
-  // After the last envelope: the last chunk is there, or (where there are no chunks) the connection has
-  // ended.
+  // Returns true if the body ends here: the terminating chunk follows or, for a body that is not chunked, the
+  // connection ends. Call this after reading the last envelope.
   [[nodiscard]] bool ends();
-  // Nothing more comes: the other side has closed.
+  // Discards input until the server closes the connection. Returns false after a minute of silence.
   [[nodiscard]] bool is_closed_by_peer() const;
   [[nodiscard]] int descriptor() const { return fd_; }
 
+  // Sends a request and reads its response. Returns status 0 if either step fails.
   [[nodiscard]] HttpReply ask(std::string_view verb, std::string_view target, const Headers& headers = {},
                               std::string_view body = {});
 
  private:
-  bool fill();  // reads some more
+  bool fill();  // Appends received bytes to `buffer_`. Returns false on close, error or timeout.
   [[nodiscard]] std::optional<std::string> line();
   [[nodiscard]] std::optional<std::string> exactly(std::size_t size_bytes);
-  [[nodiscard]] std::optional<std::string> chunk();  // empty: the last
-  [[nodiscard]] std::optional<std::string> part();   // of a stream, in chunks or not; empty: its end
+  [[nodiscard]] std::optional<std::string> chunk();  // Returns "" for the terminating chunk.
+  // Reads the next piece of a streamed body, chunked or not. Returns "" at the end of the body.
+  [[nodiscard]] std::optional<std::string> part();
 
   int fd_ = -1;
   std::string host_header_;
   std::string buffer_;
-  bool is_chunked_ = true;  // the body whose head was read
+  bool is_chunked_ = true;  // Whether the body of the latest response is chunked.
   std::string unchunked_;
 };
 
-// {flags, length, message} as bytes.
+// Frames `message` with the 5-byte envelope header: one byte of flags and a big-endian length.
 [[nodiscard]] std::string as_envelope(std::string_view message, std::uint8_t flags = 0);
 
 }  // namespace parley::test

@@ -1,5 +1,5 @@
-// What stands in front of a node: proxies that speak HTTP/1.0, that name themselves as the Host, that have
-// the chat under a path; and the addresses on which it listens.
+// Tests a node behind a reverse proxy that uses HTTP/1.0, rewrites the Host header or serves the chat under a
+// path prefix. It also tests which addresses the gateway listens on.
 #include "base/web_address.h"
 #include "parley/v1/api.pb.h"
 #include "tests/gateway/gateway_fixture.h"
@@ -9,12 +9,13 @@ namespace {
 
 using ::testing::HasSubstr;
 
-const std::string kUpstream = "127.0.0.1:8080";  // as nginx names it unless told otherwise
+const std::string kUpstream = "127.0.0.1:8080";  // The Host header that nginx sends by default.
 const std::string kCreateEve = R"({"name":"eve","password":"password one"})";
 
 class InFront : public GatewayFixture {
  protected:
-  // Of a call as it comes through a proxy.
+  // Calls CreateAccount with the headers that a proxy would forward. Status 200, or 409 when the account
+  // already exists, shows that the Host and Origin checks passed.
   [[nodiscard]] HttpReply create(const std::string& host, const std::string& origin,
                                  const std::string& site = {}) const {
     Headers headers = {{"Host", host}, {"Origin", origin}};
@@ -31,7 +32,7 @@ class InFront : public GatewayFixture {
   }
 };
 
-TEST_F(InFront, AStreamOverHttp10EndsWithItsConnection) {
+TEST_F(InFront, StreamOverHttp10EndsByClosingConnection) {
   const User alice = api_.create("alice");
   for (const char* keep : {"", "Connection: keep-alive\r\n"}) {
     auto connection = connect();
@@ -58,8 +59,9 @@ TEST_F(InFront, AStreamOverHttp10EndsWithItsConnection) {
   }
 }
 
-// Browsers say Sec-Fetch-Site of pages over TLS and of this machine: nobody has pointed such a name here.
-TEST_F(InFront, APageOverTlsNeedsNoFlag) {
+// Browsers send Sec-Fetch-Site only for pages that were loaded over TLS or from the local machine. DNS
+// rebinding cannot affect such pages, so the node trusts them without --advertise-http.
+TEST_F(InFront, HttpsOriginNeedsNoAdvertiseFlag) {
   EXPECT_EQ(create(kUpstream, "https://chat.example.org", "same-origin").status, 200) << "nginx";
   EXPECT_EQ(create("chat.example.org", "https://chat.example.org", "same-origin").status, 409) << "Caddy";
   EXPECT_EQ(create("chat.backend.internal", "https://chat.example.org", "same-origin").status, 409);
@@ -67,13 +69,13 @@ TEST_F(InFront, APageOverTlsNeedsNoFlag) {
   EXPECT_EQ(ask("GET", "/", {{"Host", "chat.example.org"}, {"Sec-Fetch-Site", "none"}}).status, 200);
 }
 
-TEST_F(InFront, APageOfAnIpAddressNeedsNoFlag) {
+TEST_F(InFront, IpAddressOriginNeedsNoAdvertiseFlag) {
   EXPECT_EQ(create(kUpstream, "http://192.0.2.7").status, 200);
   EXPECT_EQ(create("upstream", "http://[2001:db8::7]:81").status, 409);
   EXPECT_EQ(ask("GET", "/", {{"Host", "upstream"}}).status, 200);
 }
 
-TEST_F(InFront, AProxyMayCallItByAnyName) {
+TEST_F(InFront, ProxyMaySendAnyHostHeader) {
   const std::string backend = "chat.backend.example";
   EXPECT_EQ(ask("GET", "/", {{"Host", backend}, {"X-Forwarded-For", "192.0.2.9"}}).status, 200) << "Apache";
   auto nginx = connect();
@@ -90,14 +92,14 @@ TEST_F(InFront, AProxyMayCallItByAnyName) {
   EXPECT_EQ(reply.status, 400) << "carried out, and refused for its content";
 }
 
-TEST_F(InFront, StrangersStayOutside) {
+TEST_F(InFront, RejectsForeignHostsAndOrigins) {
   const struct {
     std::string host;
     std::string origin;
     std::string site;
   } rows[] = {
-      {kUpstream, "http://evil.example", ""},             // a name that somebody points at the proxy
-      {kUpstream, "http://evil.example", "same-origin"},  // no browser says that of plain HTTP
+      {kUpstream, "http://evil.example", ""},             // A foreign name that resolves to the proxy.
+      {kUpstream, "http://evil.example", "same-origin"},  // No browser sends this over plain HTTP.
       {kUpstream, "https://evil.example", "cross-site"},
       {kUpstream, "https://evil.example", "same-site"},
       {kUpstream, "https://evil.example", ""},
@@ -111,7 +113,7 @@ TEST_F(InFront, StrangersStayOutside) {
     const auto status = create(row.host, row.origin, row.site).status;
     EXPECT_EQ(status, row.host == kUpstream ? 403 : 421) << row.host << ' ' << row.origin << ' ' << row.site;
   }
-  // Whoever has to ask first is not the chat's own page, whatever its address looks like.
+  // A preflight shows that the call is cross-origin, so it is rejected whatever the origin looks like.
   for (const char* origin : {"http://192.0.2.7", "https://evil.example"}) {
     const auto preflight = ask("OPTIONS", kAccounts + "CreateAccount",
                                {{"Host", kUpstream},
@@ -124,6 +126,7 @@ TEST_F(InFront, StrangersStayOutside) {
   EXPECT_EQ(api_.node.writes(), 0U);
 }
 
+// Returns the value that an error message suggests for --advertise-http, or "" if it suggests none.
 std::string advised_value(const std::string& text) {
   const std::string flag = "--advertise-http ";
   const auto begin = text.find(flag);
@@ -133,7 +136,7 @@ std::string advised_value(const std::string& text) {
                            text.find_first_of(" \"", begin + flag.size()) - begin - flag.size());
 }
 
-TEST_F(InFront, WhatARefusalAdvisesHelps) {
+TEST_F(InFront, AddressSuggestedByRejectionFixesTheRequest) {
   const struct {
     std::string host;
     std::string origin;
@@ -156,9 +159,9 @@ TEST_F(InFront, WhatARefusalAdvisesHelps) {
   EXPECT_EQ(advised_value(ask("GET", "/", {{"Host", "evil.example;reboot"}}).body), "");
 }
 
-// Nothing is guessed about paths: what a proxy forbids by its path would be open under another spelling of
-// it.
-TEST_F(InFront, APathThatAProxyPassesOnIsRefusedAndExplained) {
+// The node does not strip prefixes or normalise paths. Otherwise a path that the proxy blocks, such as
+// /metrics, would be reachable under another spelling.
+TEST_F(InFront, UnstrippedPathPrefixIsRejectedWithExplanation) {
   for (const char* path : {"/chat/", "//", "//metrics", "/chat/metrics"}) {
     const auto lost = ask("GET", path);
     EXPECT_EQ(lost.status, 404) << path;
@@ -171,7 +174,7 @@ bool has_ipv6() {
   return gateway::Gateway::listen({.listen = {"::1", 0}, .advertise = {}, .limits = {}}).has_value();
 }
 
-TEST_F(InFront, ItListensOnEveryAddressThatItsNameHas) {
+TEST_F(InFront, ListensOnEveryAddressOfHostName) {
   for (const char* name : {"localhost", "::"}) {
     const auto gateway = listen({.listen = {name, 0}, .advertise = {}, .limits = {}});
     gateway->serve(*api_.service, api_.node, metrics_);
@@ -182,7 +185,7 @@ TEST_F(InFront, ItListensOnEveryAddressThatItsNameHas) {
   }
 }
 
-TEST_F(InFront, WhoAsksForIpv4AloneGetsNoMore) {
+TEST_F(InFront, Ipv4WildcardDoesNotBindIpv6) {
   const auto gateway = listen({.listen = {"0.0.0.0", 0}, .advertise = {}, .limits = {}});
   gateway->serve(*api_.service, api_.node, metrics_);
   EXPECT_EQ(HttpConnection("127.0.0.1", gateway->port()).ask("GET", "/healthz").status, 200);
@@ -192,7 +195,7 @@ TEST_F(InFront, WhoAsksForIpv4AloneGetsNoMore) {
   }
 }
 
-TEST_F(InFront, WhyItCannotListenIsSaid) {
+TEST_F(InFront, ListenErrorStatesTheCause) {
   const auto why = [](const std::string& host, std::uint16_t port) {
     const auto listening = gateway::Gateway::listen({.listen = {host, port}, .advertise = {}, .limits = {}});
     return listening ? "" : listening.error();

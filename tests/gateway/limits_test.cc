@@ -1,4 +1,5 @@
-// What a client cannot do to a gateway: sizes, times, numbers, order, garbage.
+// Tests how the gateway protects itself from HTTP/1.1 clients: size limits, timeouts, connection limits,
+// pipelining and malformed input.
 #include <netinet/in.h>
 #include <sys/resource.h>
 #include <sys/socket.h>
@@ -26,7 +27,7 @@ class Limits : public GatewayFixture {
  protected:
   using GatewayFixture::GatewayFixture;
 
-  // The answer to these bytes, and that the connection is closed then.
+  // Sends `bytes` and returns the response. Also checks that the server then closes the connection.
   [[nodiscard]] HttpReply refusal_of(std::string_view bytes) const {
     auto connection = connect();
     (void)connection.send(bytes);
@@ -45,20 +46,20 @@ TEST_F(Limits, HeadersAreAtMost16KiB) {
   EXPECT_EQ(refusal_of("GET /" + std::string(200'000, 'x') + " HTTP/1.1\r\n").status, 431);
 }
 
-TEST_F(Limits, BodiesAreAtMostAMebibyteAndAnEnvelope) {
+TEST_F(Limits, BodyIsAtMostOneMibPlusEnvelopeHeader) {
   const User alice = api_.create("alice");
   const auto fits =
       post_json(kAccounts + "GetAccount",
                 R"({"name":"alice","x":")" + std::string(base::kMaxRequestBytes - 100, 'x') + "\"}",
                 alice.authorization());
   EXPECT_EQ(fits.status, 200) << fits.body;
-  // Refused by what the header tells, before a byte of it is read.
+  // A Content-Length over the limit is rejected before any of the body is read.
   const auto announced =
       refusal_of("POST " + kAccounts + "LogIn HTTP/1.1\r\nHost: 127.0.0.1\r\nContent-Type: " + kJson +
                  "\r\nContent-Length: 99999999\r\n\r\n");
   EXPECT_EQ(announced.status, 413);
   EXPECT_EQ(announced.body, gateway::error_json(base::request_too_large(99'999'999)));
-  // In chunks nothing is told beforehand.
+  // A chunked body announces no length, so it is rejected once it exceeds the limit.
   std::string chunked = "POST " + kAccounts + "LogIn HTTP/1.1\r\nHost: 127.0.0.1\r\nContent-Type: " + kJson +
                         "\r\nTransfer-Encoding: chunked\r\n\r\n";
   for (int i = 0; i < 200; ++i) {
@@ -70,8 +71,8 @@ TEST_F(Limits, BodiesAreAtMostAMebibyteAndAnEnvelope) {
   EXPECT_THAT(untold.body, HasSubstr("at most 1048576"));
 }
 
-// Of what stands around the chunks, nothing is a body.
-TEST_F(Limits, HeadersOfChunksAndTrailersAreAtMost16KiB) {
+// Chunk extensions and trailers count towards the header limit, not the body limit.
+TEST_F(Limits, ChunkHeadersAndTrailersAreAtMost16KiB) {
   const std::string head = "POST " + kAccounts +
                            "LogIn HTTP/1.1\r\nHost: 127.0.0.1\r\nContent-Type: " + kJson +
                            "\r\nTransfer-Encoding: chunked\r\n\r\n";
@@ -80,14 +81,14 @@ TEST_F(Limits, HeadersOfChunksAndTrailersAreAtMost16KiB) {
   EXPECT_EQ(refusal_of(head + "2\r\n{}\r\n0\r\nX-Large: " + much).status, 431);
 }
 
-TEST(RequestReader, WaitsForTheEndOfAnEmptyChunkedBody) {
+TEST(Http1Parser, WaitsForTheEndOfAnEmptyChunkedBody) {
   gateway::RequestReader reader({.max_header_bytes = 1'024, .max_body_bytes = 1'024});
   EXPECT_FALSE(reader.feed("POST / HTTP/1.1\r\nHost: a\r\nTransfer-Encoding: chunked\r\n\r\n0\r\n").is_done);
   EXPECT_EQ(reader.feed("0\r\n\r").consumed_bytes, 0U);
   EXPECT_TRUE(reader.feed("0\r\n\r\n").is_done);
 }
 
-TEST_F(Limits, AChunkedRequestIsRead) {
+TEST_F(Limits, AcceptsChunkedRequest) {
   auto connection = connect();
   ASSERT_TRUE(connection.send(
       "POST " + kAccounts + "LogIn HTTP/1.1\r\nHost: 127.0.0.1\r\nContent-Type: " + kJson +
@@ -96,7 +97,7 @@ TEST_F(Limits, AChunkedRequestIsRead) {
   EXPECT_THAT(reply.status, AnyOf(Eq(400), Eq(401))) << reply.body;
 }
 
-TEST_F(Limits, WhoWaitsForAWordBeforeTheBodyGetsIt) {
+TEST_F(Limits, AnswersExpectHeaderWith100Continue) {
   auto connection = connect();
   ASSERT_TRUE(connection.send("POST " + kAccounts + "LogIn HTTP/1.1\r\nHost: 127.0.0.1\r\nContent-Type: " +
                               kJson + "\r\nContent-Length: 2\r\nExpect: 100-continue\r\n\r\n"));
@@ -105,7 +106,7 @@ TEST_F(Limits, WhoWaitsForAWordBeforeTheBodyGetsIt) {
   EXPECT_EQ(connection.reply().value_or(HttpReply{}).status, 400);
 }
 
-TEST_F(Limits, WhatIsNoHttpIsRefused) {
+TEST_F(Limits, RejectsMalformedHttp) {
   for (const std::string bytes :
        {"hello\r\n\r\n", "GET /healthz HTTP/9.9\r\nHost: x\r\n\r\n", "GET /healthz HTTP/1.1\r\n\r\n",
         "GET  /healthz HTTP/1.1\r\nHost: x\r\n\r\n", "GET healthz HTTP/1.1\r\nHost: x\r\n\r\n",
@@ -124,7 +125,7 @@ TEST_F(Limits, WhatIsNoHttpIsRefused) {
             400);
 }
 
-TEST_F(Limits, ATargetMayNameItsHost) {
+TEST_F(Limits, HostInAbsoluteTargetOverridesHostHeader) {
   auto connection = connect();
   ASSERT_TRUE(connection.send("GET http://evil.example/x HTTP/1.1\r\nHost: 127.0.0.1\r\n\r\n"));
   EXPECT_EQ(connection.reply().value_or(HttpReply{}).status, 421) << "the target counts, not the header";
@@ -149,15 +150,15 @@ TEST_F(Limits, PipelinedRequestsAreAnsweredInOrder) {
   }
 }
 
-TEST_F(Limits, HttpOfYesterdayIsAnsweredAndClosed) {
+TEST_F(Limits, Http10RequestIsAnsweredThenConnectionCloses) {
   auto connection = connect();
   ASSERT_TRUE(connection.send("GET /healthz HTTP/1.0\r\n\r\n"));
   EXPECT_EQ(connection.reply().value_or(HttpReply{}).status, 200);
   EXPECT_TRUE(connection.is_closed_by_peer());
 }
 
-// As a proxy or a bad line may mangle them: nothing of it may harm the process or the next client.
-TEST_F(Limits, RandomBytesHarmNobody) {
+// Corrupts valid requests as a faulty proxy or network might. The process must keep serving other clients.
+TEST_F(Limits, SurvivesRandomlyMutatedRequests) {
   const User alice = api_.create("alice");
   const std::string body = R"({"recipient":"alice","body":"hello","requestId":""})";
   const std::vector<std::string> seeds = {
@@ -216,19 +217,19 @@ class Hurried : public Limits {
   }
 };
 
-TEST_F(Hurried, WhoDripsAHeaderIsCutOff) {
+TEST_F(Hurried, DisconnectsClientThatTricklesHeaders) {
   auto connection = connect();
   ASSERT_TRUE(connection.send("GET /healthz HTTP/1.1\r\n"));
   const bool refused = wait_until([&connection] { return !connection.send("X-Drip: x\r\n"); }, 60s, 200ms);
   EXPECT_TRUE(refused) << "bytes that come one by one do not buy time";
 }
 
-TEST_F(Hurried, WhoStopsInTheMiddleHearsWhy) {
+TEST_F(Hurried, IncompleteRequestGets408) {
   EXPECT_EQ(refusal_of("GET /healthz HT").status, 408);
   EXPECT_EQ(refusal_of("POST /x HTTP/1.1\r\nHost: x\r\nContent-Length: 100\r\n\r\nabc").status, 408);
 }
 
-TEST_F(Hurried, WhoSaysNothingIsCutOffWithoutAWord) {
+TEST_F(Hurried, IdleConnectionIsClosedWithoutResponse) {
   auto fresh = connect();
   EXPECT_FALSE(fresh.reply());
   auto asked_before = connect();
@@ -236,7 +237,7 @@ TEST_F(Hurried, WhoSaysNothingIsCutOffWithoutAWord) {
   EXPECT_TRUE(asked_before.is_closed_by_peer());
 }
 
-TEST_F(Hurried, AStreamIsNotIdle) {
+TEST_F(Hurried, OpenStreamDoesNotCountAsIdle) {
   const User alice = api_.create("alice");
   auto connection = connect();
   begin_stream(connection, kMessages + "Watch", alice, kStreamJson, "{}");
@@ -257,7 +258,7 @@ class Full : public Limits {
   }
 };
 
-TEST_F(Full, TooManyConnectionsAreToldSo) {
+TEST_F(Full, ExcessConnectionGets503) {
   const User alice = api_.create("alice");
   std::vector<std::unique_ptr<HttpConnection>> watching;
   for (int i = 0; i < 20; ++i) {
@@ -272,7 +273,8 @@ TEST_F(Full, TooManyConnectionsAreToldSo) {
   EXPECT_TRUE(wait_until([this] { return ask("GET", "/healthz").status == 200; }));
 }
 
-// Who was refused and does not go takes a file, too.
+// A rejected connection that the client keeps open also uses a file descriptor, so their number is limited
+// too.
 class Crowded : public Limits {
  protected:
   Crowded() : Limits(limits()) {}
@@ -285,7 +287,7 @@ class Crowded : public Limits {
   }
 };
 
-TEST_F(Crowded, FarTooManyConnectionsAreClosedWithoutAWord) {
+TEST_F(Crowded, FurtherConnectionsAreClosedWithoutResponse) {
   std::vector<std::unique_ptr<HttpConnection>> inside;
   for (int i = 0; i < 3; ++i) {
     inside.push_back(std::make_unique<HttpConnection>("127.0.0.1", port()));
@@ -323,7 +325,7 @@ class Uploads : public Limits {
   }
 };
 
-TEST_F(Uploads, LargeOnesTogetherAreBoundedAndSmallOnesPass) {
+TEST_F(Uploads, LimitsLargeBodiesInTotalButAdmitsSmallBodies) {
   const User alice = api_.create("alice");
   {
     auto first = connect();
@@ -336,8 +338,9 @@ TEST_F(Uploads, LargeOnesTogetherAreBoundedAndSmallOnesPass) {
   EXPECT_TRUE(wait_until([&] { return send_message(alice, 100'000) == 200; }));
 }
 
-// What was announced takes no memory, and so keeps nobody out.
-TEST_F(Uploads, SilentOnesCostNothing) {
+// Only received bytes count against the budget, so clients that announce a body and never send it cannot
+// block other clients.
+TEST_F(Uploads, AnnouncedButUnsentBodiesUseNoBudget) {
   const User alice = api_.create("alice");
   std::vector<std::unique_ptr<HttpConnection>> silent;
   for (int i = 0; i < 256; ++i) {
@@ -361,7 +364,8 @@ std::chrono::microseconds used_cpu_time() {
   return of(used.ru_utime) + of(used.ru_stime);
 }
 
-// Without a file for it a connection cannot be taken: the gateway waits, and goes on when there is one again.
+// Without a free file descriptor, accept() fails. The gateway must wait without spinning, and accept the
+// connection once descriptors are available again.
 TEST_F(Limits, GoesOnAfterFilesHaveRunOut) {
   auto inside = connect();
   EXPECT_EQ(inside.ask("GET", "/healthz").status, 200);
@@ -378,7 +382,8 @@ TEST_F(Limits, GoesOnAfterFilesHaveRunOut) {
   const std::string_view question = "GET /healthz HTTP/1.1\r\nHost: x\r\n\r\n";
   ASSERT_EQ(send(fd, question.data(), question.size(), MSG_NOSIGNAL), static_cast<ssize_t>(question.size()));
   const auto cpu_before = used_cpu_time();
-  const timeval a_second{.tv_sec = 1, .tv_usec = 0};  // poll() would look at the limit, too
+  // Use a receive timeout, because poll() also fails when RLIMIT_NOFILE is zero.
+  const timeval a_second{.tv_sec = 1, .tv_usec = 0};
   setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &a_second, sizeof a_second);
   char first = 0;
   EXPECT_EQ(recv(fd, &first, 1, 0), -1) << "nothing could take it";

@@ -1,4 +1,5 @@
-// Whose pages may call this node, and by which names it is known.
+// Tests which Host and Origin headers a node accepts, its CORS responses, and the connect-src list of its
+// Content-Security-Policy.
 #include "gateway/origins.h"
 
 #include "tests/gateway/gateway_fixture.h"
@@ -16,7 +17,7 @@ gateway::Origins cluster_of_two() {
   return origins;
 }
 
-TEST(Origins, HostsOfTheClusterAndAddresses) {
+TEST(OriginPolicy, AllowsMemberHostsIpAddressesAndSingleLabels) {
   const auto origins = cluster_of_two();
   for (const char* host :
        {"localhost", "localhost:9999", "127.0.0.1:8080", "[::1]:8080", "198.51.100.1", "chat.example",
@@ -29,7 +30,7 @@ TEST(Origins, HostsOfTheClusterAndAddresses) {
   }
 }
 
-TEST(Origins, OriginsOfTheMembersAndTheirTwins) {
+TEST(OriginPolicy, AllowsMemberOriginsAndLoopbackAliases) {
   const auto origins = cluster_of_two();
   for (const char* origin : {"http://127.0.0.1:8080", "http://localhost:8080", "http://chat.example:8081",
                              "http://192.0.2.7", "https://chat.example", "https://example.org:8443"}) {
@@ -42,7 +43,7 @@ TEST(Origins, OriginsOfTheMembersAndTheirTwins) {
   EXPECT_TRUE(origins.is_own_origin("http://localhost:9999", "localhost:9999")) << "through a tunnel";
 }
 
-TEST(Origins, ThePolicyNamesTheMembers) {
+TEST(OriginPolicy, ConnectSourcesListTheMembers) {
   const auto origins = cluster_of_two();
   const std::string& sources = origins.connect_sources();
   for (const char* source :
@@ -55,7 +56,7 @@ TEST(Origins, ThePolicyNamesTheMembers) {
   EXPECT_THAT(sources, Not(HasSubstr("*"))) << "only where nothing else does";
 }
 
-TEST(Origins, AnIpv6AddressIsAPortInThePolicy) {
+TEST(OriginPolicy, Ipv6MemberBecomesWildcardHostInConnectSources) {
   gateway::Origins origins({{.at = {"::1", 8080}}});
   origins.set_members({"[::1]:8080", "[2001:db8::1]:8080", "[2001:db8::2]:8081"});
   EXPECT_EQ(origins.connect_sources(),
@@ -64,7 +65,7 @@ TEST(Origins, AnIpv6AddressIsAPortInThePolicy) {
   EXPECT_FALSE(origins.is_own_origin("http://[2001:db8::3]:8080", "other:1"));
 }
 
-TEST(Origins, ANameThatWouldBreakThePolicyIsLeftOut) {
+TEST(OriginPolicy, ConnectSourcesOmitNamesWithUnsafeCharacters) {
   gateway::Origins origins({{.at = {"127.0.0.1", 8080}}});
   origins.set_members({"evil; script-src *:80", "a b:80", "a\r\nSet-Cookie: x:80", "*:80", "'none':80"});
   EXPECT_EQ(origins.connect_sources(), "'self' http://localhost:8080 http://127.0.0.1:8080");
@@ -75,7 +76,7 @@ class Cors : public GatewayFixture {
   [[nodiscard]] std::string twin() const { return "http://localhost:" + std::to_string(port()); }
 };
 
-TEST_F(Cors, APageOfTheClusterMayAsk) {
+TEST_F(Cors, AllowsOriginOfTheCluster) {
   const auto allowed = ask("OPTIONS", kAccounts + "LogIn",
                            {{"Origin", twin()},
                             {"Access-Control-Request-Method", "POST"},
@@ -93,7 +94,7 @@ TEST_F(Cors, APageOfTheClusterMayAsk) {
   EXPECT_EQ(answer.header("access-control-allow-origin"), twin());
 }
 
-TEST_F(Cors, AStrangersPageMayNot) {
+TEST_F(Cors, RejectsForeignOrigin) {
   for (const std::string origin : {"http://evil.example", "null", "http://127.0.0.1:1"}) {
     const auto preflight =
         ask("OPTIONS", kAccounts + "LogIn", {{"Origin", origin}, {"Access-Control-Request-Method", "POST"}});
@@ -107,7 +108,7 @@ TEST_F(Cors, AStrangersPageMayNot) {
   EXPECT_EQ(api_.node.writes(), 0U);
 }
 
-TEST_F(Cors, ANameThatSomebodyPointsHereIsRefused) {
+TEST_F(Cors, RejectsDnsRebindingHost) {
   const auto reply = post_json(kAccounts + "CreateAccount", R"({"name":"eve","password":"password one"})", {},
                                {{"Host", "evil.example:8080"}, {"Origin", "http://evil.example:8080"}});
   EXPECT_EQ(reply.status, 421);

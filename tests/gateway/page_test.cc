@@ -1,4 +1,4 @@
-// The page from inside the program: its forms, what browsers may keep, its policy.
+// Tests serving the web app's embedded files: content encodings, caching and the Content-Security-Policy.
 #include "gateway/page.h"
 
 #include "tests/gateway/gateway_fixture.h"
@@ -33,7 +33,7 @@ class PageFiles : public ::testing::Test {
   }
 };
 
-TEST_F(PageFiles, TheSmallestFormThatIsTaken) {
+TEST_F(PageFiles, ServesSmallestAcceptedEncoding) {
   struct Row {
     const char* accepted;
     const char* coding;
@@ -55,7 +55,7 @@ TEST_F(PageFiles, TheSmallestFormThatIsTaken) {
   }
 }
 
-TEST_F(PageFiles, OverTlsTheDocumentAloneIsNotCompressed) {
+TEST_F(PageFiles, OverTlsOnlyTheHtmlDocumentIsUncompressed) {
   for (const auto& [path, bytes] : {std::pair("/", "<html>"), {"/assets/page-1x2y.js", "B2"}}) {
     EXPECT_EQ(
         gateway::Page(kFiles).get({.path = path, .headers = {{"accept-encoding", "br"}}}, "", true)->bytes(),
@@ -63,13 +63,13 @@ TEST_F(PageFiles, OverTlsTheDocumentAloneIsNotCompressed) {
   }
 }
 
-TEST_F(PageFiles, WhatHasAHashInItsNameIsKeptForEver) {
+TEST_F(PageFiles, OnlyFilesWithHashedNamesAreCachedAsImmutable) {
   EXPECT_THAT(header(*get("/assets/page-1x2y.js"), "Cache-Control"), HasSubstr("immutable"));
   EXPECT_EQ(header(*get("/"), "Cache-Control"), "no-cache");
   EXPECT_EQ(header(*get("/icon.png"), "Cache-Control"), "no-cache");
 }
 
-TEST_F(PageFiles, WhatIsKnownIsNotSentAgain) {
+TEST_F(PageFiles, MatchingEtagReturns304) {
   const std::string etag = header(*get("/", "br"), "ETag");
   EXPECT_EQ(etag, "\"aa-br\"");
   for (const std::string& known : {etag, "W/" + etag, "\"zz\", " + etag, std::string("*")}) {
@@ -82,7 +82,7 @@ TEST_F(PageFiles, WhatIsKnownIsNotSentAgain) {
   EXPECT_EQ(get("/", "br", "\"aa\"")->status, 200U);
 }
 
-TEST_F(PageFiles, ThePolicyAllowsOwnFilesAndTheNodes) {
+TEST_F(PageFiles, ContentSecurityPolicyAllowsOnlyOwnFilesAndClusterNodes) {
   const std::string policy = header(*get("/"), "Content-Security-Policy");
   for (const char* part :
        {"default-src 'none'", "script-src 'self'", "style-src 'self'", "base-uri 'none'",
@@ -92,7 +92,7 @@ TEST_F(PageFiles, ThePolicyAllowsOwnFilesAndTheNodes) {
   EXPECT_THAT(policy, Not(HasSubstr("unsafe")));
 }
 
-TEST_F(PageFiles, OtherPathsAreNothing) {
+TEST_F(PageFiles, UnknownPathsAreNotServed) {
   EXPECT_TRUE(get("/index.html"));
   for (const char* path : {"", "/x", "/assets/", "/assets/../", "//", "/ASSETS/page-1x2y.js", "*"}) {
     EXPECT_FALSE(get(path)) << path;
@@ -105,7 +105,7 @@ TEST_F(PageOfThisProgram, IsServed) {
   const auto page = ask("GET", "/");
   ASSERT_EQ(page.status, 200);
   EXPECT_THAT(page.body, HasSubstr("<div id=\"app\""));
-  const std::string mark = "src=\".";  // relative: it may lie under a path
+  const std::string mark = "src=\".";  // The URL is relative, so the app works under a path prefix.
   const auto begin = page.body.find(mark);
   ASSERT_NE(begin, std::string::npos);
   const auto end = page.body.find('"', begin + mark.size());

@@ -1,5 +1,5 @@
-// Peers over real gRPC on loopback: hellos, order, lost and found connections, refusals, frozen and false
-// peers.
+// Tests PeerTransport over real loopback sockets: Hellos, message order, reconnection, rejections, queue
+// limits, and peers that hang or misbehave.
 #include <arpa/inet.h>
 #include <gmock/gmock.h>
 #include <grpcpp/generic/async_generic_service.h>
@@ -40,7 +40,7 @@ raft::Member member(std::uint32_t id, std::uint64_t life = 1) {
   return {base::NodeId(id), base::Incarnation(life)};
 }
 
-// Remembers what it was told.
+// Records every callback that it receives from the transport.
 class Witness : public node::PeerHandler {
  public:
   std::expected<void, std::string> on_hello(const node::Hello& hello) override {
@@ -95,6 +95,7 @@ class Witness : public node::PeerHandler {
   int ups = 0;
 };
 
+// A started transport on a loopback port, with its recorder.
 struct Peer {
   explicit Peer(raft::Member who, std::uint16_t port = 0, gateway::PeerTransportOptions options = {},
                 std::uint64_t the_process = 0)
@@ -109,6 +110,7 @@ struct Peer {
     return {.self = self, .peer_address = address(), .process = process};
   }
   [[nodiscard]] std::string address() const { return "127.0.0.1:" + std::to_string(transport->port()); }
+  // Makes node `id` the only peer to dial. Id 0 accepts whichever node answers at `addresses`.
   void dial(std::uint32_t id, std::vector<std::string> addresses) const {
     transport->set_peers({{base::NodeId(id), std::move(addresses)}});
   }
@@ -126,8 +128,9 @@ struct Peer {
   std::unique_ptr<gateway::PeerTransport> transport;
 };
 
-// Answers to calls may be large: some wait, and what the log needs passes beside them.
-TEST(PeerTransport, ManyLargeAnswersDoNotFillALink) {
+// Replies to forwarded calls can be large. Only a few may wait in a link's queue, so that log traffic still
+// fits.
+TEST(PeerTransport, LargeCallRepliesDoNotFillLink) {
   Peer a(member(1));
   Peer b(member(2));
   a.dial(2, {b.address()});
@@ -150,7 +153,7 @@ TEST(PeerTransport, ManyLargeAnswersDoNotFillALink) {
   EXPECT_GT(b.witness.signs_of_life, 0) << "while a large one came";
 }
 
-TEST(PeerTransport, WhatIsSentArrivesInOrder) {
+TEST(PeerTransport, DeliversMessagesInOrder) {
   Peer a(member(1));
   Peer b(member(2));
   EXPECT_FALSE(a.send(2, 0)) << "not dialled yet";
@@ -167,7 +170,7 @@ TEST(PeerTransport, WhatIsSentArrivesInOrder) {
   EXPECT_EQ(b.witness.hellos.at(0), a.hello());
 }
 
-TEST(PeerTransport, AnotherHelloComesOnOpenConnections) {
+TEST(PeerTransport, UpdatedHelloIsSentOnOpenConnections) {
   Peer a(member(1));
   Peer b(member(2));
   a.dial(2, {b.address()});
@@ -188,7 +191,7 @@ TEST(PeerTransport, AnotherHelloComesOnOpenConnections) {
   })) << "by the dialled";
 }
 
-TEST(PeerTransport, APeerThatIsGoneIsToldAndFoundAgain) {
+TEST(PeerTransport, ReportsLostPeerAndReconnects) {
   Peer a(member(1));
   auto b = std::make_unique<Peer>(member(2));
   const auto port = b->transport->port();
@@ -205,7 +208,7 @@ TEST(PeerTransport, APeerThatIsGoneIsToldAndFoundAgain) {
   EXPECT_TRUE(wait_until([&] { return again.witness.received_from(1) == 1; }));
 }
 
-TEST(PeerTransport, ARefusedHelloIsToldWithItsReason) {
+TEST(PeerTransport, ReportsRejectedHelloWithReasonAndRetries) {
   Peer a(member(1));
   Peer b(member(2));
   {
@@ -226,7 +229,7 @@ TEST(PeerTransport, ARefusedHelloIsToldWithItsReason) {
   EXPECT_TRUE(wait_until([&] { return a.witness.is_up(2); })) << "it goes on trying";
 }
 
-TEST(PeerTransport, AnAddressThatAnswersWithAnotherIdIsPassedOver) {
+TEST(PeerTransport, SkipsAddressThatAnswersWithAnotherNodeId) {
   Peer a(member(1));
   const Peer wrong(member(3));
   const Peer b(member(2));
@@ -236,7 +239,7 @@ TEST(PeerTransport, AnAddressThatAnswersWithAnotherIdIsPassedOver) {
   EXPECT_EQ(a.witness.ups, 1);
 }
 
-TEST(PeerTransport, WhoIsNoLongerNamedIsDisconnected) {
+TEST(PeerTransport, DisconnectsPeerThatIsNoLongerListed) {
   Peer a(member(1));
   const Peer b(member(2));
   a.dial(2, {b.address()});
@@ -248,7 +251,7 @@ TEST(PeerTransport, WhoIsNoLongerNamedIsDisconnected) {
   EXPECT_EQ(a.witness.losses.at(0), node::LinkLoss::replaced);
 }
 
-TEST(PeerTransport, WhoeverAnswersIsKnownByItsHello) {
+TEST(PeerTransport, LearnsIdOfPeerDialledByAddressFromHello) {
   Peer a(member(4));
   Peer b(member(2));
   a.dial(0, {"127.0.0.1:1", b.address()});
@@ -259,8 +262,8 @@ TEST(PeerTransport, WhoeverAnswersIsKnownByItsHello) {
   EXPECT_FALSE(a.send(0, 8)) << "nobody has no id";
 }
 
-// The node learns the id from the Hello, and names it from then on: nothing is lost by that.
-TEST(PeerTransport, WhoIsNamedAfterItWasFoundKeepsItsLink) {
+// A node learns a peer's id from its Hello and then lists the peer by id. That must not interrupt the link.
+TEST(PeerTransport, KeepsLinkWhenPeerDialledByAddressIsListedById) {
   Peer a(member(4));
   Peer b(member(2));
   const node::PeerAddresses whoever{.id = {}, .addresses = {b.address()}};
@@ -278,7 +281,7 @@ TEST(PeerTransport, WhoIsNamedAfterItWasFoundKeepsItsLink) {
   EXPECT_TRUE(wait_until([&] { return !a.witness.is_up(2); }));
 }
 
-TEST(PeerTransport, WhoeverRefusesHasNoId) {
+TEST(PeerTransport, RejectionByPeerDialledByAddressIsReportedWithIdZero) {
   Peer a(member(4));
   Peer b(member(2));
   {
@@ -297,7 +300,7 @@ TEST(PeerTransport, WhoeverRefusesHasNoId) {
   EXPECT_TRUE(wait_until([&] { return a.witness.is_up(2); })) << "it goes on asking";
 }
 
-TEST(PeerTransport, ANodeDoesNotJoinItself) {
+TEST(PeerTransport, DoesNotLinkToItself) {
   Peer a(member(4));
   const Peer b(member(2));
   a.transport->set_peers({{.id = {}, .addresses = {a.address(), b.address()}}});
@@ -320,7 +323,8 @@ int dial_loopback(std::uint16_t port) {
   return fd;
 }
 
-// A listener whose connections nobody serves, unless they are taken by fd(): as a process that is stopped.
+// A listening socket that never accepts connections, like that of a stopped process. Relay accepts them
+// itself through fd().
 class FrozenPort {
  public:
   FrozenPort() : fd_(socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0)) {
@@ -342,8 +346,8 @@ class FrozenPort {
   std::uint16_t port_ = 0;
 };
 
-// A port whose connections lead to another one. They can be broken, and lead elsewhere from then on: as if
-// the process there had ended and another one listened before anybody came again.
+// A TCP proxy to a target port. A test can break its connections and change the target in one step. That
+// simulates a process that exits and is replaced before its peer redials.
 class Relay {
  public:
   explicit Relay(std::uint16_t target)
@@ -358,7 +362,7 @@ class Relay {
  private:
   using Pair = std::array<int, 2>;
 
-  // False: one side has closed it.
+  // Copies the available bytes from one socket to the other. Returns false if either has been closed.
   static bool pass(int from, int to) {
     std::array<char, 16'384> buffer{};
     const ssize_t got = recv(from, buffer.data(), buffer.size(), 0);
@@ -419,13 +423,13 @@ class Relay {
   std::jthread thread_;
 };
 
-TEST(PeerTransport, ThereIsOneLinkToAPeerHoweverManyWaysLeadToIt) {
+TEST(PeerTransport, KeepsOneLinkPerPeerDespiteSeveralAddresses) {
   Peer a(member(4));
   auto b = std::make_unique<Peer>(member(2));
   const Peer c(member(3));
   const auto port = b->transport->port();
   const std::string other_way = "localhost:" + std::to_string(port);
-  // One of these is up first; it is the one by id that stays.
+  // Any of the links to node 2 may connect first, but only the link that is listed by id remains.
   a.transport->set_peers({{.id = {}, .addresses = {b->address()}},
                           {.id = {}, .addresses = {other_way}},
                           {.id = {}, .addresses = {c.address()}},
@@ -444,19 +448,20 @@ TEST(PeerTransport, ThereIsOneLinkToAPeerHoweverManyWaysLeadToIt) {
   EXPECT_TRUE(wait_until([&] { return a.witness.is_up(2); })) << "found again";
 }
 
-// Rule 10, "or met another process". The redial finds somebody at once, so that only its Hello tells.
-TEST(PeerTransport, AProcessThatWasRestartedBeforeTheRedialIsToldAsALoss) {
+// Rule 10 ("or met another process"). The redial succeeds immediately, so only the process number in the
+// Hello reveals the restart.
+TEST(PeerTransport, ReportsLossIfRedialReachesAnotherProcess) {
   struct Processes {
     std::uint64_t first;
     std::uint64_t second;
   };
-  // The last two: a node that was brought to this version, or back to one before it.
+  // Older versions send 0 as the process number, so the last two cases are an upgrade and a downgrade.
   for (const auto& [first_process, second_process] :
        {Processes{11, 12}, Processes{0, 12}, Processes{11, 0}}) {
     const Peer first(member(2), 0, {}, first_process);
     Peer second(member(2), 0, {}, second_process);
     Relay relay(first.transport->port());
-    Peer a(member(1), 0, {.handshake_timeout = 60s});  // so that nothing but the Hello tells of a loss
+    Peer a(member(1), 0, {.handshake_timeout = 60s});  // Rules out a loss by handshake timeout.
     a.dial(2, {relay.address()});
     ASSERT_TRUE(wait_until([&] { return a.witness.is_up(2); }));
     relay.break_and_lead_to(second.transport->port());
@@ -475,8 +480,8 @@ TEST(PeerTransport, AProcessThatWasRestartedBeforeTheRedialIsToldAsALoss) {
   }
 }
 
-// 0: of a version that names no process.
-TEST(PeerTransport, TheSameProcessFoundAgainAtOnceIsNoLoss) {
+// Process number 0 stands for an older version, whose Hello has no such number.
+TEST(PeerTransport, ReportsNoLossIfRedialReachesSameProcess) {
   for (const std::uint64_t process : {std::uint64_t{0}, std::uint64_t{11}}) {
     Peer b(member(2), 0, {}, process);
     Relay relay(b.transport->port());
@@ -495,7 +500,7 @@ TEST(PeerTransport, TheSameProcessFoundAgainAtOnceIsNoLoss) {
   }
 }
 
-// A peer that answers each Hello with its own, and closes.
+// A gRPC peer that answers each Hello with its own Hello and then closes the stream.
 class HastyPeer : public grpc::CallbackGenericService {
  public:
   explicit HastyPeer(raft::Member self) {
@@ -514,7 +519,7 @@ class HastyPeer : public grpc::CallbackGenericService {
 
   grpc::ServerGenericBidiReactor* CreateReactor(grpc::GenericCallbackServerContext* /*call*/) override {
     calls_ += 1;
-    return new Talk(answer_);  // deletes itself
+    return new Talk(answer_);  // Deletes itself in OnDone().
   }
   [[nodiscard]] std::string address() const { return "127.0.0.1:" + std::to_string(port_); }
   [[nodiscard]] int calls() const { return calls_; }
@@ -543,7 +548,7 @@ class HastyPeer : public grpc::CallbackGenericService {
   std::unique_ptr<grpc::Server> server_;
 };
 
-TEST(PeerTransport, WhoAnswersAndClosesAtOnceIsLostAndLeftAlone) {
+TEST(PeerTransport, PeerThatClosesAfterHelloIsRedialledOnceThenReportedLost) {
   const HastyPeer hasty(member(2));
   Peer a(member(1), 0, {.handshake_timeout = 60s, .min_backoff = 1h, .max_backoff = 1h, .settled_after = 1h});
   a.dial(2, {hasty.address()});
@@ -559,7 +564,7 @@ TEST(PeerTransport, WhoAnswersAndClosesAtOnceIsLostAndLeftAlone) {
   EXPECT_EQ(a.witness.ups, 1);
 }
 
-TEST(PeerTransport, WhoAnswersAndClosesAgainAndAgainIsDialledEverMoreSeldom) {
+TEST(PeerTransport, BackoffGrowsWhilePeerKeepsClosingAfterHello) {
   const HastyPeer hasty(member(2));
   Peer a(member(1), 0,
          {.handshake_timeout = 60s, .min_backoff = 20ms, .max_backoff = 1h, .settled_after = 1h});
@@ -575,7 +580,7 @@ TEST(PeerTransport, WhoAnswersAndClosesAgainAndAgainIsDialledEverMoreSeldom) {
   EXPECT_GE(std::chrono::steady_clock::now() - start, 1s) << "20 ms, 40, ... 640, and not 20 each time";
 }
 
-TEST(PeerTransport, WhatHasLivedForAWhileIsDialledAtOnceHoweverOften) {
+TEST(PeerTransport, StableConnectionIsAlwaysRedialledImmediately) {
   Peer b(member(2), 0, {}, 11);
   Relay relay(b.transport->port());
   Peer a(member(1), 0,
@@ -596,8 +601,8 @@ TEST(PeerTransport, WhatHasLivedForAWhileIsDialledAtOnceHoweverOften) {
   EXPECT_EQ(a.witness.ups, 1);
 }
 
-// As a cluster is upgraded, node by node.
-TEST(PeerTransport, ANodeOfTheReleaseBeforeSpeaksGrpcAndIsHeard) {
+// During a rolling upgrade, nodes of the older release still use gRPC between peers.
+TEST(PeerTransport, AcceptsOlderNodeThatUsesGrpc) {
   Peer b(member(2));
   const auto frame = [](node::PeerMessage message) {
     const std::array<node::PeerMessage, 1> messages = {std::move(message)};
@@ -626,7 +631,7 @@ TEST(PeerTransport, ANodeOfTheReleaseBeforeSpeaksGrpcAndIsHeard) {
   EXPECT_EQ(end.error_message(), "node 3 is not of this cluster");
 }
 
-TEST(PeerTransport, AFrozenAddressDoesNotKeepTheNextFromBeingTried) {
+TEST(PeerTransport, TriesNextAddressAfterHandshakeTimeout) {
   Peer a(member(1), 0, {.handshake_timeout = 100ms});
   const FrozenPort frozen;
   const Peer b(member(2));
@@ -634,8 +639,8 @@ TEST(PeerTransport, AFrozenAddressDoesNotKeepTheNextFromBeingTried) {
   EXPECT_TRUE(wait_until([&] { return a.witness.is_up(2); }));
 }
 
-TEST(PeerTransport, TheQueueOfALinkIsBounded) {
-  // The peer takes its time with each message, so that more comes than goes.
+TEST(PeerTransport, SendQueueOfLinkIsBounded) {
+  // A receiver that blocks in on_messages() while the test holds `gate`.
   class Slow : public Witness {
    public:
     void on_messages(const node::Speaker& from, std::vector<node::PeerMessage> messages) override {
@@ -654,7 +659,7 @@ TEST(PeerTransport, TheQueueOfALinkIsBounded) {
   ASSERT_TRUE(wait_until([&] { return a.witness.is_up(2); }));
   std::unique_lock frozen(slow.gate);
   std::uint64_t sent = 0;
-  // Frozen from here on: windows and queue fill up, and then sends are refused.
+  // The receiver is now blocked. The socket buffers and the queue fill up, and then send() fails.
   constexpr std::uint64_t kTooMany = 100'000;
   while (sent < kTooMany && a.send(2, sent, 10'000)) {
     ++sent;
@@ -666,7 +671,7 @@ TEST(PeerTransport, TheQueueOfALinkIsBounded) {
   (*listening)->stop();
 }
 
-TEST(PeerTransport, GarbageOnThePortHarmsNobody) {
+TEST(PeerTransport, SurvivesRandomBytesOnThePort) {
   Peer a(member(1));
   const Peer b(member(2));
   std::mt19937 random(7);
@@ -683,7 +688,7 @@ TEST(PeerTransport, GarbageOnThePortHarmsNobody) {
   EXPECT_TRUE(wait_until([&] { return a.witness.is_up(2); }));
 }
 
-TEST(PeerTransport, StopsAtAnyMoment) {
+TEST(PeerTransport, CanBeDestroyedAtAnyMoment) {
   Peer b(member(2));
   for (int round = 0; round < 30; ++round) {
     Peer a(member(1, static_cast<std::uint64_t>(round) + 1));
@@ -695,8 +700,9 @@ TEST(PeerTransport, StopsAtAnyMoment) {
   }
 }
 
-// The loop goes on without it. Under ASan what would be touched then is seen.
-TEST(PeerTransport, NothingOfItIsLeftOnALoopThatItShared) {
+// The event loop keeps running after each transport is destroyed. AddressSanitizer reports any leftover
+// callback that uses the transport.
+TEST(PeerTransport, LeavesNoCallbacksOnSharedEventLoop) {
   const auto loop = std::make_shared<gateway::Loop>();
   loop->start();
   const Peer other(member(2));

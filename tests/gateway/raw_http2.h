@@ -67,7 +67,7 @@ class RawHttp2 {
     }
   }
 
-  // Returns nothing when the connection has ended, or after a minute of silence.
+  // Returns nullopt if the connection has ended, or after a minute of silence.
   [[nodiscard]] std::optional<Frame> receive() const {
     std::string head(9, '\0');
     if (!fill(head)) {

@@ -1,5 +1,5 @@
-// ReflectionTalk: one stream of questions to gRPC's reflection service, with their answers; then the status
-// that it ends with. By another path, any stream in both directions. Owned by: a test. One thread.
+// GrpcBidiStream is a blocking client for one bidirectional gRPC stream of raw messages. It calls gRPC's
+// reflection service unless it is given another path. Not thread-safe.
 #pragma once
 
 #include <grpcpp/generic/generic_stub.h>
@@ -26,7 +26,7 @@ class ReflectionTalk {
   ReflectionTalk(const ReflectionTalk&) = delete;
   ReflectionTalk& operator=(const ReflectionTalk&) = delete;
 
-  // Nothing: the stream has ended.
+  // Sends `request` and reads one response. Returns nullopt if the stream has ended.
   std::optional<std::string> ask(const std::string& request) { return say(request) ? read() : std::nullopt; }
   bool say(const std::string& request) {
     const grpc::Slice slice(request);
@@ -42,6 +42,7 @@ class ReflectionTalk {
     }
     return std::string(reinterpret_cast<const char*>(flat.begin()), flat.size());
   }
+  // Half-closes the stream and returns its final status.
   grpc::Status end() {
     call_->WritesDone(nullptr);
     (void)wait();
@@ -64,7 +65,8 @@ class ReflectionTalk {
   std::unique_ptr<grpc::GenericClientAsyncReaderWriter> call_;
 };
 
-// The requests as bytes, as any client sends them: field number and type, length, text.
+// Encodes a ServerReflectionRequest whose string field number `field` is `text`. Field 3 is file_by_filename,
+// 4 is file_containing_symbol and 7 is list_services. `text` must be shorter than 128 bytes.
 inline std::string reflection_request(char field, const std::string& text) {
   return std::string(1, static_cast<char>((field << 3) | 2)) + static_cast<char>(text.size()) + text;
 }

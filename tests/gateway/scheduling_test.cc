@@ -27,7 +27,8 @@ constexpr ClientId kGreedy{1};
 constexpr ClientId kModest{2};
 constexpr std::size_t kLargeJobBytes = 1024UL * 1024;
 
-// Runs up to `count` jobs. A capital letter takes ten times as long as a small one.
+// Runs up to `count` jobs and returns them in the order in which they ran. Each job is a letter. An
+// upper-case job takes 10 ms, and a lower-case job takes 1 ms.
 std::string run_jobs(FairQueue<char>& queue, int count) {
   std::string order;
   for (int i = 0; i < count && !queue.empty(); ++i) {
@@ -48,7 +49,7 @@ TEST(FairQueue, CheapJobsOvertakeAnotherClientsBacklog) {
   EXPECT_EQ(run_jobs(queue, 100), "AabcdefghijBklC");
 }
 
-TEST(FairQueue, NewClientsDoNotStarveAnOldOne) {
+TEST(FairQueue, NewClientsDoNotStarveExistingClient) {
   FairQueue<char> queue;
   queue.push(kGreedy, 'A');
   queue.push(kGreedy, 'B');
@@ -60,7 +61,7 @@ TEST(FairQueue, NewClientsDoNotStarveAnOldOne) {
   EXPECT_LT(order.find('B'), 50U);
 }
 
-TEST(Loop, OtherWorkRunsWhileAClientAlwaysHasMore) {
+TEST(EventLoop, BusyClientDoesNotStarveOtherWork) {
   Loop loop;
   loop.start();
   std::function<void(Lane)> forever = [&](Lane lane) {
@@ -118,7 +119,7 @@ TEST_F(BusyWorkerPool, SmallerJobsDoNotWait) {
   EXPECT_TRUE(wait_until([this] { return done_ == 2; }));
 }
 
-TEST_F(BusyWorkerPool, BacklogsAreRefusedBeforeNewClientsAre) {
+TEST_F(BusyWorkerPool, RejectsClientsWithBacklogBeforeNewClients) {
   EXPECT_TRUE(submit_large(kGreedy));
   EXPECT_TRUE(submit_large(kGreedy));
   EXPECT_FALSE(submit_large(kGreedy)) << "the limit of one connection";
@@ -130,7 +131,7 @@ TEST_F(BusyWorkerPool, BacklogsAreRefusedBeforeNewClientsAre) {
   EXPECT_FALSE(submit_large(ClientId(13))) << "the total limit";
 }
 
-TEST(EventEncoder, StreamsShareAnEventAndItsCharge) {
+TEST(EventEncoder, StreamsShareEncodedEventAndItsBudgetCharge) {
   const Callee& watch = *find_callee("/parley.v1.MessageService/Watch");
   const auto budget = std::make_shared<service::AnswerBudget>(1'000'000);
   v1::WatchResponse event;

@@ -1,4 +1,5 @@
-// Server streams over a real socket: envelopes, their end, readers that are slow or gone, shared events.
+// Tests Connect server streams over a real socket: envelopes, how streams end, and slow or disconnected
+// readers.
 #include <google/protobuf/util/json_util.h>
 
 #include "parley/v1/api.pb.h"
@@ -28,7 +29,7 @@ class Streams : public GatewayFixture {
     return response;
   }
 
-  // The last envelope of a stream that is refused at once.
+  // Reads the next envelope, checks that it ends the stream, and returns its JSON.
   static std::string end_of(HttpConnection& connection) {
     const auto end = connection.envelope();
     EXPECT_TRUE(end);
@@ -38,7 +39,7 @@ class Streams : public GatewayFixture {
   }
 };
 
-TEST_F(Streams, AWatchBringsEventsInBothCodecs) {
+TEST_F(Streams, WatchDeliversEventsInBothCodecs) {
   const User alice = api_.create("alice");
   auto json = connect();
   auto proto = connect();
@@ -58,7 +59,7 @@ TEST_F(Streams, AWatchBringsEventsInBothCodecs) {
   EXPECT_EQ(response.message().body(), "hello");
 }
 
-TEST_F(Streams, AResumeBringsWhatCameSince) {
+TEST_F(Streams, ResumedWatchReplaysMissedEvents) {
   const User alice = api_.create("alice");
   const auto first = api_.send(alice, "alice", "one");
   const auto second = api_.send(alice, "alice", "two");
@@ -69,7 +70,7 @@ TEST_F(Streams, AResumeBringsWhatCameSince) {
   EXPECT_EQ(from_json(connection.envelope()).message().id(), second.id());
 }
 
-TEST_F(Streams, ARefusalIsTheEndOfAStreamThatIs200) {
+TEST_F(Streams, ErrorIsSentInEndOfStreamEnvelopeWithStatus200) {
   const User nobody{.name = "nobody", .token = "garbage"};
   for (const auto& type : {kStreamJson, kStreamProto}) {
     auto connection = connect();
@@ -81,7 +82,7 @@ TEST_F(Streams, ARefusalIsTheEndOfAStreamThatIs200) {
   }
 }
 
-TEST_F(Streams, EnvelopesThatMakeNoSense) {
+TEST_F(Streams, RejectsMalformedEnvelopes) {
   const User alice = api_.create("alice");
   const std::string large(2'000, 'x');
   for (const std::string& body :
@@ -98,7 +99,7 @@ TEST_F(Streams, EnvelopesThatMakeNoSense) {
   EXPECT_EQ(api_.node.watchers(), 0U);
 }
 
-TEST_F(Streams, HeadersAreCheckedInsideTheStream) {
+TEST_F(Streams, HeaderAndPermissionErrorsAreReportedInsideTheStream) {
   const User alice = api_.create("alice");
   auto connection = connect();
   begin_stream(connection, kMessages + "Watch", alice, kStreamJson, "{}", {{"Connect-Timeout-Ms", "soon"}});
@@ -116,7 +117,7 @@ TEST_F(Streams, ADeadlineEndsAStream) {
   EXPECT_TRUE(wait_until([this] { return api_.service->open_streams() == 0; }));
 }
 
-TEST_F(Streams, TheStatusComesAgainAndAgain) {
+TEST_F(Streams, WatchStatusSendsStatusRepeatedly) {
   const User alice = api_.create("alice");
   auto connection = connect();
   begin_stream(connection, kCluster + "WatchStatus", alice, kStreamJson, R"({"intervalMs":100})");
@@ -125,7 +126,7 @@ TEST_F(Streams, TheStatusComesAgainAndAgain) {
   }
 }
 
-TEST_F(Streams, AReaderThatGoesEndsItsWatchThoughNothingIsWritten) {
+TEST_F(Streams, DisconnectEndsIdleWatch) {
   const User alice = api_.create("alice");
   {
     auto connection = connect();
@@ -136,7 +137,7 @@ TEST_F(Streams, AReaderThatGoesEndsItsWatchThoughNothingIsWritten) {
   EXPECT_TRUE(wait_until([this] { return api_.node.watchers() == 0 && api_.service->open_streams() == 0; }));
 }
 
-TEST_F(Streams, WhoLogsOutHearsTheEndOfItsStream) {
+TEST_F(Streams, LogoutEndsStreamWithUnauthenticated) {
   const User alice = api_.create("alice");
   auto connection = connect();
   begin_stream(connection, kMessages + "Watch", alice, kStreamJson, "{}");
@@ -155,7 +156,7 @@ TEST_F(Streams, RequestsSentDuringAStreamWaitForItsEnd) {
   EXPECT_EQ(connection.reply().value_or(HttpReply{}).status, 200);
 }
 
-TEST_F(Streams, WhoTalksWithoutEndDuringAStreamIsCutOff) {
+TEST_F(Streams, DisconnectsClientThatKeepsSendingDuringStream) {
   const User alice = api_.create("alice");
   auto connection = connect();
   begin_stream(connection, kMessages + "Watch", alice, kStreamJson, "{}");
@@ -180,7 +181,7 @@ class SlowReadersWithGrace : public SlowReaders {
   SlowReadersWithGrace() : SlowReaders(60s) {}
 };
 
-TEST_F(SlowReaders, IsCutOffAndTheOthersAreNot) {
+TEST_F(SlowReaders, AreCutOffWithoutAffectingOtherReaders) {
   const User alice = api_.create("alice");
   auto slow = connect(4'096);
   auto quick = connect();
@@ -198,7 +199,7 @@ TEST_F(SlowReaders, IsCutOffAndTheOthersAreNot) {
   EXPECT_TRUE(slow.is_closed_by_peer());
 }
 
-TEST_F(SlowReadersWithGrace, WhoReadsInTimeHearsWhy) {
+TEST_F(SlowReadersWithGrace, GetResourceExhaustedIfTheyResumeReading) {
   const User alice = api_.create("alice");
   auto slow = connect(4'096);
   begin_stream(slow, kMessages + "Watch", alice, kStreamJson, "{}");
@@ -218,7 +219,7 @@ TEST_F(SlowReadersWithGrace, WhoReadsInTimeHearsWhy) {
   EXPECT_THAT(last->message, HasSubstr("resource_exhausted"));
 }
 
-TEST_F(Streams, StoppingEndsEachStreamWithAWord) {
+TEST_F(Streams, StopEndsStreamWithUnavailable) {
   const User alice = api_.create("alice");
   auto connection = connect();
   begin_stream(connection, kMessages + "Watch", alice, kStreamJson, "{}");

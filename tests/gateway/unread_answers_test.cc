@@ -1,4 +1,5 @@
-// Clients that ask and do not read: what waits for them is bounded, and so is the time that it waits.
+// Tests HTTP/1.1 clients that send requests but do not read the responses. The gateway limits both the total
+// size of unread responses and how long it keeps them.
 #include <sys/socket.h>
 
 #include <algorithm>
@@ -36,7 +37,7 @@ class UnreadAnswers : public GatewayFixture {
     return options;
   }
 
-  // Asks for a page of a mebibyte, so often that the system's buffers do not take all the answers.
+  // Requests a 1 MiB page of messages so many times that the responses overflow the kernel's socket buffers.
   [[nodiscard]] std::unique_ptr<HttpConnection> ask_and_do_not_read() const {
     auto connection = std::make_unique<HttpConnection>("127.0.0.1", port(), 4'096);
     for (int i = 0; i < 24; ++i) {
@@ -56,7 +57,7 @@ class UnreadAnswers : public GatewayFixture {
   const User alice_ = api_.create("alice");
 };
 
-TEST_F(UnreadAnswers, AreBoundedTogether) {
+TEST_F(UnreadAnswers, AreLimitedInTotalSize) {
   EXPECT_EQ(list().status, 200);
   std::vector<std::unique_ptr<HttpConnection>> unread;
   for (int i = 0; i < 12; ++i) {
@@ -82,7 +83,7 @@ TEST_F(UnreadAnswers, AreBoundedTogether) {
   EXPECT_EQ(list().status, 200);
 }
 
-TEST_F(UnreadAnswers, KeepNoWriteFromBeingBegun) {
+TEST_F(UnreadAnswers, DoNotBlockWrites) {
   const auto held = api_.service->answers()->charge(3 * kMaxAnswerBytes);
   EXPECT_EQ(list().status, 429);
   EXPECT_EQ(post_json(kAccounts + "LogIn", R"({"name":"alice","password":"password one"})").status, 200);
@@ -92,8 +93,8 @@ TEST_F(UnreadAnswers, KeepNoWriteFromBeingBegun) {
       200);
 }
 
-// The least readable of bodies: as JSON each byte takes six.
-TEST_F(UnreadAnswers, AnEventThatAsJsonIsTooMuchEndsItsStream) {
+// Control characters are the worst case for JSON, which escapes each one as six bytes.
+TEST_F(UnreadAnswers, EventWhoseJsonExceedsBudgetEndsItsStream) {
   const std::string unprintable(base::kMaxBodyBytes, '\x01');
   auto connection = connect();
   begin_stream(connection, kMessages + "Watch", alice_, kStreamJson, "{}");
@@ -117,8 +118,8 @@ TEST_F(UnreadAnswers, AnEventThatAsJsonIsTooMuchEndsItsStream) {
   EXPECT_EQ(connection.ask("GET", "/healthz").status, 200) << "the connection goes on";
 }
 
-// What others than the API answer: as much as was sent comes back.
-TEST_F(UnreadAnswers, AreBoundedWhoeverAnswers) {
+// The 421 response repeats the request's Host header, so a client can make it large without calling the API.
+TEST_F(UnreadAnswers, BudgetAlsoAppliesToNonApiResponses) {
   const Headers headers = {{"Host", std::string(9'000, 'x')}};
   EXPECT_EQ(ask("GET", "/", headers).status, 421);
   const auto held = api_.service->answers()->charge(kMaxAnswerBytes);
@@ -126,7 +127,7 @@ TEST_F(UnreadAnswers, AreBoundedWhoeverAnswers) {
   EXPECT_EQ(ask("GET", "/healthz").status, 200);
 }
 
-TEST_F(UnreadAnswers, DoNotKeepOperatorsFromTheirPages) {
+TEST_F(UnreadAnswers, DoNotBlockHealthAndMetricsEndpoints) {
   for (const auto& method : service::methods()) {
     for (int code = 0; code <= static_cast<int>(base::Code::unauthenticated); ++code) {
       metrics_.on_answer(method, static_cast<base::Code>(code), 1ms);
@@ -144,7 +145,7 @@ TEST_F(UnreadAnswers, DoNotKeepOperatorsFromTheirPages) {
   EXPECT_EQ(waiting_bytes(), held.bytes());
 }
 
-TEST(SharedPage, IsTheSameForAllWhoAskWithinASecond) {
+TEST(SharedResponseCache, ReturnsSameResponseForOneSecond) {
   gateway::SharedPage page;
   const auto start = std::chrono::steady_clock::now();
   const auto first = page.take("first", start);
@@ -165,8 +166,8 @@ class UnreadEvents : public GatewayFixture {
   }
 };
 
-// One account opens streams that it does not read, and sends itself what grows as JSON.
-TEST_F(UnreadEvents, AreBoundedAndKeepNoWriteFromBeingBegun) {
+// One account opens streams that it does not read, and sends itself messages that grow sixfold as JSON.
+TEST_F(UnreadEvents, AreLimitedAndDoNotBlockWrites) {
   constexpr std::size_t kStreams = 48;
   const User alice = api_.create("alice");
   std::vector<std::unique_ptr<HttpConnection>> unread;
@@ -181,7 +182,7 @@ TEST_F(UnreadEvents, AreBoundedAndKeepNoWriteFromBeingBegun) {
   }
   auto writer = connect();
   std::size_t most_bytes = 0;
-  // Enough for the system's buffers, and then some: until nobody watches any more.
+  // Send until the kernel's socket buffers are full and the server has cut off every watch.
   for (int sent = 0; sent < 500 && api_.node.watchers() > 0; ++sent) {
     const auto reply = writer.ask("POST", kMessages + "SendMessage",
                                   {{"Content-Type", kJson}, {"Authorization", alice.authorization()}},
@@ -199,12 +200,12 @@ class HurriedAnswers : public UnreadAnswers {
   static gateway::GatewayLimits limits() {
     gateway::GatewayLimits limits;
     limits.answer_timeout = 3s;
-    limits.write_timeout = 10min;  // which each byte renews
+    limits.write_timeout = 10min;  // Must not fire. Every byte that the client reads restarts it.
     return limits;
   }
 };
 
-TEST_F(HurriedAnswers, AByteNowAndThenBuysNoTime) {
+TEST_F(HurriedAnswers, IsNotExtendedByTrickleReading) {
   const auto drip = ask_and_do_not_read();
   ASSERT_TRUE(wait_until([&] { return waiting_bytes() > 0; }));
   std::array<char, 1'024> some{};
