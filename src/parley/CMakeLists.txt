@@ -1,4 +1,4 @@
-# A library of its own, so that tests reach what the program is made of.
+# Everything except main() is in a library, so that unit tests can link against it.
 parley_library(parley_cli
   SOURCES account_commands.cc app.cc bench_command.cc chat_command.cc chat_log.cc chat_sender.cc cluster_commands.cc cluster_status.cc cluster_verdict.cc command_line.cc
     demo_command.cc exit_code.cc input.cc interruption.cc library_logs.cc line_editor.cc mailbox.cc message_commands.cc no_answer.cc open_command.cc output.cc page_probe.cc

@@ -1,4 +1,4 @@
-# Helpers that run the program, here and in tests/process.
+# Helpers that run the CLI as a child process. Other test folders, such as tests/process, use them too.
 add_library(parley_cli_runner STATIC cli_runner.cc tmux.cc)
 target_include_directories(parley_cli_runner PUBLIC ${PROJECT_SOURCE_DIR})
 target_link_libraries(parley_cli_runner PUBLIC parley_options parley_base fmt::fmt)
@@ -16,7 +16,7 @@ parley_test(parley_cli_test
   DEPENDS parley_scripted_server parley_cli_runner parley_proto)
 add_dependencies(parley_cli_test parley)
 
-# What scripts rely on: outcomes, JSON, what is refused.
+# Tests of the behaviour that scripts rely on: write outcomes, JSON output and input validation.
 parley_test(parley_cli_contract_test
   SOURCES cli_bench_test.cc cli_input_test.cc cli_interruption_test.cc cli_json_test.cc cli_outcome_test.cc cli_profile_test.cc
   DEPENDS parley_scripted_server parley_cli_runner parley_proto TIMEOUT 240)

@@ -1,4 +1,5 @@
-// What `parley bench` says: figures with their units, a table in 80 columns, stable JSON, and who led.
+// Tests the output of `parley bench`: number formatting, the report as a table and as JSON, and the detection
+// of outages and leader changes.
 #include <gmock/gmock.h>
 #include <google/protobuf/struct.pb.h>
 #include <google/protobuf/util/json_util.h>
@@ -24,7 +25,7 @@ using ::testing::HasSubstr;
 using ::testing::IsEmpty;
 using ::testing::Not;
 
-TEST(BenchUnits, ThreeDigitsAndAUnit) {
+TEST(BenchNumberFormat, UsesThreeDigitsAndAUnit) {
   EXPECT_EQ(duration_text(microseconds(8'924)), "8.92 ms");
   EXPECT_EQ(duration_text(microseconds(9'996)), "10.0 ms");
   EXPECT_EQ(duration_text(microseconds(42'100)), "42.1 ms");
@@ -61,7 +62,7 @@ BenchReport some_report() {
   return report;
 }
 
-TEST(BenchReportTest, ATableOfEightyColumns) {
+TEST(BenchReportTest, TableFitsInEightyColumns) {
   BenchReport report = some_report();
   report.reads = report.sends;
   report.watch = WatchReport{.watchers = 100, .events = 9, .missing = 3, .to_each = report.sends.latencies};
@@ -77,7 +78,7 @@ TEST(BenchReportTest, ATableOfEightyColumns) {
   }
 }
 
-TEST(BenchReportTest, OneObjectWithTheKeysThatScriptsRead) {
+TEST(BenchReportTest, JsonHasStableKeys) {
   const auto object = parsed_object(to_json(some_report())).fields();
   const auto number = [&object](const std::string& key) { return object.at(key).number_value(); };
   EXPECT_EQ(number("acknowledged_per_s"), 5'000);
@@ -91,7 +92,7 @@ TEST(BenchReportTest, OneObjectWithTheKeysThatScriptsRead) {
   EXPECT_EQ(number("cpu_us_per_ack"), 200);
 }
 
-TEST(BenchReportTest, WhatIsNotKnownIsNull) {
+TEST(BenchReportTest, UnknownValuesAreNullInJson) {
   BenchReport report = some_report();
   report.cpu.reset();
   EXPECT_TRUE(parsed_object(to_json(report)).fields().at("cpu_us_per_ack").has_null_value());
@@ -103,7 +104,7 @@ TEST(BenchReportTest, WhatIsNotKnownIsNull) {
   EXPECT_EQ(object.at("acknowledged_per_s").number_value(), 0);
 }
 
-TEST(BenchReportTest, WhatWatchersMissedIsAnError) {
+TEST(BenchReportTest, WatchDeliveryFaultsCountAsErrors) {
   BenchReport report = some_report();
   report.sends.errors = 1;
   report.watch = WatchReport{.missing = 2, .doubled = 3, .foreign = 5, .resyncs = 4};
@@ -114,7 +115,7 @@ TEST(BenchReportTest, WhatWatchersMissedIsAnError) {
   EXPECT_THAT(table_of(report), Contains(HasSubstr("foreign            5  events of other people")));
 }
 
-TEST(BenchReportTest, ANodeThatWatchersLostIsToldAndNoError) {
+TEST(BenchReportTest, LostWatchConnectionsAreReportedButAreNotErrors) {
   BenchReport report = some_report();
   report.watch = WatchReport{.lost = 30, .last_loss = "silent for 6.0 s"};
   EXPECT_EQ(report.errors(), 0U);
@@ -129,11 +130,11 @@ class OutagesTest : public ::testing::Test {
   [[nodiscard]] static load::Leadership leads(std::uint32_t node, std::uint64_t term, int asked_ms) {
     return {.term = term, .node = node, .address = {}, .applied = 0, .asked = at(asked_ms)};
   }
-  const load::Gap no_gap_{};  // answers come
+  const load::Gap no_gap_{};  // No gap is open, because acknowledgements are arriving.
   Outages outages_{milliseconds(50)};
 };
 
-TEST_F(OutagesTest, ANewLeaderIsToldWithTheGapAroundItHoweverShort) {
+TEST_F(OutagesTest, LeaderChangeIsReportedEvenWithShortGap) {
   EXPECT_THAT(outages_.take(leads(2, 7, 0), no_gap_), IsEmpty());
   outages_.add({{at(100), at(106)}, {at(1'000), at(1'026)}, {at(1'030), at(1'036)}});
   EXPECT_THAT(outages_.take(leads(2, 7, 990), no_gap_), IsEmpty());
@@ -143,8 +144,8 @@ TEST_F(OutagesTest, ANewLeaderIsToldWithTheGapAroundItHoweverShort) {
   EXPECT_THAT(outages_.take(leads(1, 8, 5'000), no_gap_), IsEmpty()) << "the short ones are worth no word";
 }
 
-// The new leader is known before anybody has an answer from it.
-TEST_F(OutagesTest, AGapThatOutlastsTheElectionBelongsToIt) {
+// The new leader is observed before it has acknowledged any write.
+TEST_F(OutagesTest, GapThatOutlastsElectionIsAttributedToIt) {
   (void)outages_.take(leads(2, 7, 900), no_gap_);
   outages_.add({{at(980), at(1'000)}});
   EXPECT_THAT(outages_.take(leads(3, 8, 1'030), {at(1'000), at(1'030)}), IsEmpty());
@@ -156,7 +157,7 @@ TEST_F(OutagesTest, AGapThatOutlastsTheElectionBelongsToIt) {
   EXPECT_THAT(outages_.take(leads(1, 9, 9'000), no_gap_), IsEmpty());
 }
 
-TEST_F(OutagesTest, ALongGapUnderTheSameLeaderIsToldOnceThatIsCertain) {
+TEST_F(OutagesTest, LongGapUnderSameLeaderIsReportedAfterSettling) {
   (void)outages_.take(leads(2, 7, 0), no_gap_);
   outages_.add({{at(100), at(400)}});
   EXPECT_THAT(outages_.take(leads(2, 7, 420), no_gap_), IsEmpty())
@@ -166,7 +167,7 @@ TEST_F(OutagesTest, ALongGapUnderTheSameLeaderIsToldOnceThatIsCertain) {
   EXPECT_THAT(outages_.take(leads(2, 7, 1'500), no_gap_), IsEmpty());
 }
 
-TEST_F(OutagesTest, WhatLastsAtTheEndIsTold) {
+TEST_F(OutagesTest, FinishReportsOutageInProgress) {
   (void)outages_.take(leads(2, 7, 0), no_gap_);
   outages_.add({{at(100), at(200)}, {at(300), at(310)}});
   EXPECT_THAT(outages_.finish({at(400), at(900)}),
@@ -174,14 +175,14 @@ TEST_F(OutagesTest, WhatLastsAtTheEndIsTold) {
                           Outage{.gap = {at(400), at(900)}, .leader_before = 2, .is_over = false}));
 }
 
-TEST_F(OutagesTest, AChangeThatHasNotSettledIsToldAtTheEnd) {
+TEST_F(OutagesTest, FinishReportsUnsettledLeaderChange) {
   (void)outages_.take(leads(2, 7, 0), no_gap_);
   EXPECT_THAT(outages_.take(leads(1, 8, 100), no_gap_), IsEmpty());
   EXPECT_THAT(outages_.finish(no_gap_),
               ElementsAre(Outage{.gap = {at(100), at(100)}, .leader_before = 2, .leader_after = 1}));
 }
 
-TEST_F(OutagesTest, InWordsAndAsJson) {
+TEST_F(OutagesTest, FormatsOutageAsTextAndJson) {
   const Outage change{.gap = {at(0), at(26)}, .leader_before = 2, .leader_after = 1};
   EXPECT_THAT(describe(change), HasSubstr("  no answer for 26.0 ms, node 2 led, now node 1"));
   EXPECT_THAT(describe(Outage{.gap = {at(0), at(300)}, .leader_before = 2, .leader_after = 2}),

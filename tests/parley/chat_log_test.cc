@@ -1,3 +1,4 @@
+// Tests ChatTranscript, which turns messages and events into the lines that `parley chat` prints.
 #include "parley/chat_log.h"
 
 #include <gmock/gmock.h>
@@ -24,7 +25,7 @@ v1::Message message(std::uint64_t id, std::uint64_t sender, std::uint64_t recipi
 
 ChatLog log_of_ann_and_bob() { return ChatLog({.own_id = 1, .peer_id = 2, .peer = "bob"}); }
 
-TEST(ChatLog, EveryMessageOnceHoweverItBecameKnown) {
+TEST(ChatTranscript, ShowsEachMessageOnlyOnce) {
   ChatLog log = log_of_ann_and_bob();
   EXPECT_THAT(log.message(message(7, 2, 1, "hi")), Optional(HasSubstr("bob: hi")));
   v1::WatchResponse event;
@@ -34,7 +35,7 @@ TEST(ChatLog, EveryMessageOnceHoweverItBecameKnown) {
   EXPECT_THAT(log.message(message(8, 1, 2, "yes?")), Optional(HasSubstr("you: yes?")));
 }
 
-TEST(ChatLog, UnreadOnceItIsShown) {
+TEST(ChatTranscript, CollectsIdsOfShownUnreadMessages) {
   ChatLog log = log_of_ann_and_bob();
   v1::Message old = message(5, 2, 1, "old");
   old.set_read(true);
@@ -45,14 +46,14 @@ TEST(ChatLog, UnreadOnceItIsShown) {
   EXPECT_THAT(log.take_unread(), IsEmpty());
 }
 
-TEST(ChatLog, OthersAreOnlyAnnounced) {
+TEST(ChatTranscript, OnlyAnnouncesMessagesOfOtherConversations) {
   ChatLog log = log_of_ann_and_bob();
   EXPECT_THAT(log.message(message(7, 3, 1, "psst")), Optional(HasSubstr("eve wrote to you")));
   EXPECT_EQ(log.message(message(8, 1, 3, "what?")), std::nullopt);
   EXPECT_THAT(log.take_unread(), IsEmpty());
 }
 
-TEST(ChatLog, TheOldAccountOfANameIsNotThisOne) {
+TEST(ChatTranscript, ReportsDeletionOnlyOfThePeersAccountId) {
   ChatLog log = log_of_ann_and_bob();
   v1::WatchResponse gone;
   gone.mutable_account_gone()->set_account_id(9);

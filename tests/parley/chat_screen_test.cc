@@ -1,4 +1,5 @@
-// `parley chat` on a real terminal, against a scripted server: the line that is being typed stays as it is.
+// Tests `parley chat` in a real terminal against a scripted server: line editing, redrawing around incoming
+// messages, and how the outcome of each send is shown.
 #include <fmt/format.h>
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -24,12 +25,13 @@ using ::testing::HasSubstr;
 using ::testing::Not;
 using ::testing::SizeIs;
 
-// Whatever would tell a person that a message was not sent.
+// Matches any text that would make the user believe that a message was not sent.
 ::testing::Matcher<std::string> says_it_failed() {
   return ::testing::AnyOf(HasSubstr("NOT SENT"), HasSubstr("failed"), HasSubstr("refused"));
 }
 
-// Bob, who says what the test makes him say.
+// Scripts the server for a conversation between ann (account 1) and bob (account 2). It records what ann
+// sends and marks as read, and delivers the messages that the test sends as bob.
 class Bob {
  public:
   [[nodiscard]] Script script() {
@@ -105,17 +107,18 @@ class Bob {
     const std::scoped_lock lock(mutex_);
     return read_;
   }
-  // Of the attempts to send what is to be lost.
+  // Returns the request id of every attempt to send a message that starts with "lose ".
   [[nodiscard]] std::vector<std::string> request_ids() {
     const std::scoped_lock lock(mutex_);
     return request_ids_;
   }
-  // The person has seen what was told after the first attempt.
+  // Unblocks the retries that follow a lost reply. The test calls this once the screen shows the notice.
   void go_on() { go_on_ = true; }
 
  private:
-  // "lose late": the first attempt is refused for a moment. Then one is done and its reply lost, the next is
-  // refused for overload. "lose for good": that goes on for ever; else what comes after it is done.
+  // Handles one attempt to send a message that starts with "lose ". The first attempt fails as if its reply
+  // was lost, the second is refused for overload, and the third succeeds. "lose late" is also refused once
+  // before this sequence begins. "lose for good" never succeeds, but keeps being refused for overload.
   grpc::Status lose(const std::string& request_id, const std::string& body) {
     std::size_t attempt = 0;
     {
@@ -172,7 +175,7 @@ class ChatScreen : public ::testing::Test {
   CliRunner cli_;
 };
 
-TEST_F(ChatScreen, AMessageComesInAboveAHalfTypedLine) {
+TEST_F(ChatScreen, IncomingMessageAppearsAboveHalfTypedLine) {
   const Tmux terminal(command(), 80, 24);
   ASSERT_TRUE(terminal.wait_for("bob: from yesterday")) << terminal.screen();
   terminal.type("half a line, über");
@@ -185,7 +188,7 @@ TEST_F(ChatScreen, AMessageComesInAboveAHalfTypedLine) {
     return line != std::string::npos && line > screen.find("bob: hello") &&
            line == screen.rfind("\nann> half");
   })) << terminal.screen();
-  terminal.type("e");  // the cursor is where it was: before the last letter
+  terminal.type("e");  // The cursor must still be before the last letter.
   terminal.press("Enter");
   ASSERT_TRUE(terminal.wait_for("you: half a line, übeer")) << terminal.screen();
   EXPECT_THAT(bob_.sent(), ElementsAre("half a line, übeer"));
@@ -195,7 +198,7 @@ TEST_F(ChatScreen, AMessageComesInAboveAHalfTypedLine) {
   EXPECT_TRUE(terminal.wait_for("left with 0")) << terminal.screen();
 }
 
-TEST_F(ChatScreen, ALineOfBlanksIsNotSent) {
+TEST_F(ChatScreen, BlankLineIsNotSent) {
   const Tmux terminal(command(), 80, 24);
   ASSERT_TRUE(terminal.wait_for("from yesterday"));
   for (const char* const line : {"   ", "and then"}) {
@@ -207,7 +210,7 @@ TEST_F(ChatScreen, ALineOfBlanksIsNotSent) {
   EXPECT_THAT(terminal.screen(), Not(says_it_failed()));
 }
 
-TEST_F(ChatScreen, ALineLongerThanTheTerminalStaysWhole) {
+TEST_F(ChatScreen, WrappedLineSurvivesIncomingMessage) {
   const Tmux terminal(command(), 40, 24);
   ASSERT_TRUE(terminal.wait_for("from yesterday"));
   const std::string line = "one two three four five six seven eight nine ten eleven twelve";
@@ -228,14 +231,14 @@ std::size_t count(const std::string& screen, std::string_view text) {
   return found;
 }
 
-TEST_F(ChatScreen, ALineStandsOnceHoweverTheTerminalIsResized) {
+TEST_F(ChatScreen, ResizingDoesNotDuplicateInputLine) {
   const Tmux terminal(command(), 80, 24);
   ASSERT_TRUE(terminal.wait_for("from yesterday"));
   terminal.type("begin " + std::string(100, 'x') + " end");
   ASSERT_TRUE(terminal.wait_for(" end")) << terminal.screen();
   for (const int columns : {40, 30, 90}) {
     terminal.resize(columns, 24);
-    terminal.type("!");  // the line is drawn anew before it is gone on with
+    terminal.type("!");  // The line is redrawn before the next key is handled.
     ASSERT_TRUE(terminal.wait_until([&](const std::string& screen) {
       return screen.contains('!') && count(screen, "begin") == 1;
     })) << terminal.screen();
@@ -246,10 +249,11 @@ TEST_F(ChatScreen, ALineStandsOnceHoweverTheTerminalIsResized) {
   EXPECT_EQ(count(terminal.screen(), "from yesterday"), 1U) << terminal.screen();
 }
 
-TEST_F(ChatScreen, ALongLineStandsOnceWhenItIsSent) {
+TEST_F(ChatScreen, WrappedLineAppearsOnceAfterSending) {
   const Tmux terminal(command(), 40, 24);
   ASSERT_TRUE(terminal.wait_for("from yesterday"));
-  // Of several rows, up to the last column of one, and of letters that take two columns.
+  // The first line spans several rows, the second ends exactly in the last column, and the third has
+  // double-width characters.
   std::string wide = "begin ";
   for (int i = 0; i < 20; ++i) {
     wide += "\u4e16\u754c";
@@ -270,7 +274,7 @@ TEST_F(ChatScreen, ALongLineStandsOnceWhenItIsSent) {
   EXPECT_EQ(count(terminal.screen(), "begin"), lines.size()) << terminal.screen();
 }
 
-TEST_F(ChatScreen, ALineHigherThanTheScreenIsShownInPart) {
+TEST_F(ChatScreen, InputTallerThanScreenIsShownInPart) {
   const Tmux terminal(command(), 40, 8);
   ASSERT_TRUE(terminal.wait_for("from yesterday"));
   std::string line = "begin\n";
@@ -303,7 +307,7 @@ TEST_F(ChatScreen, ALineHigherThanTheScreenIsShownInPart) {
   EXPECT_THAT(bob_.sent(), ElementsAre("x" + line + " of it."));
 }
 
-TEST_F(ChatScreen, AnEnteredLineLeavesNoPromptOfSeveralRows) {
+TEST_F(ChatScreen, EnterErasesWrappedPrompt) {
   EXPECT_EQ(cli_.run({"login", "a-rather-long-name", "--password-stdin"}, "password\n").exit_code, 0);
   const Tmux terminal(command(), 17, 24);
   ASSERT_TRUE(terminal.wait_for("a-rather-long-nam\ne>")) << terminal.screen();
@@ -315,7 +319,7 @@ TEST_F(ChatScreen, AnEnteredLineLeavesNoPromptOfSeveralRows) {
   EXPECT_EQ(terminal.screen().find("a-rather"), terminal.screen().rfind("a-rather")) << terminal.screen();
 }
 
-TEST_F(ChatScreen, WhatIsPastedIsOneMessage) {
+TEST_F(ChatScreen, PastedTextIsOneMessage) {
   const Tmux terminal(command(), 80, 24);
   ASSERT_TRUE(terminal.wait_for("from yesterday"));
   terminal.type("\x1b[200~milk\t2\nbread\t1\n\x1b[201~");
@@ -324,7 +328,7 @@ TEST_F(ChatScreen, WhatIsPastedIsOneMessage) {
   EXPECT_THAT(bob_.sent(), ElementsAre("milk\t2\nbread\t1"));
 }
 
-TEST_F(ChatScreen, EveryWayToEndALineSendsIt) {
+TEST_F(ChatScreen, EveryAcceptLineKeySendsTheLine) {
   const Tmux terminal(command(), 80, 24);
   ASSERT_TRUE(terminal.wait_for("from yesterday"));
   for (const char* const key : {"C-o", "C-j", "C-m"}) {
@@ -335,7 +339,7 @@ TEST_F(ChatScreen, EveryWayToEndALineSendsIt) {
   EXPECT_THAT(bob_.sent(), ElementsAre("C-o", "C-j", "C-m"));
 }
 
-TEST_F(ChatScreen, APathIsNoCommand) {
+TEST_F(ChatScreen, PathIsNotParsedAsSlashCommand) {
   const Tmux terminal(command(), 100, 24);
   ASSERT_TRUE(terminal.wait_for("from yesterday"));
   const char* const lines[] = {"/srv/data is full", "//Help",    "/nosuch thing",
@@ -353,8 +357,8 @@ TEST_F(ChatScreen, APathIsNoCommand) {
   EXPECT_THAT(bob_.sent(), ElementsAre("/srv/data is full", "/Help", "//nas/share/file", "// a note", "/ 2"));
 }
 
-// readline itself counts more columns than a terminal shows, and would take lines above away.
-TEST_F(ChatScreen, JoinedPicturesLeaveTheLinesAboveAlone) {
+// readline overestimates the width of joined emoji, so its own redraw would erase lines above the input.
+TEST_F(ChatScreen, JoinedEmojiDoNotEraseLinesAbove) {
   const Tmux terminal(command(), 60, 24);
   ASSERT_TRUE(terminal.wait_for("from yesterday"));
   std::string text = "begin ";
@@ -371,7 +375,7 @@ TEST_F(ChatScreen, JoinedPicturesLeaveTheLinesAboveAlone) {
   EXPECT_EQ(count(terminal.screen(), "begin"), 1U) << terminal.screen();
 }
 
-TEST_F(ChatScreen, EveryScriptIsTypedWhateverTheLocaleSays) {
+TEST_F(ChatScreen, AcceptsUnicodeInputInAnyLocale) {
   for (const char* const locale : {"C", "", "xx_XX.UTF-8", "de_DE.ISO-8859-1"}) {
     SCOPED_TRACE(locale);
     const Tmux terminal(command(locale), 80, 24);
@@ -386,7 +390,7 @@ TEST_F(ChatScreen, EveryScriptIsTypedWhateverTheLocaleSays) {
   }
 }
 
-TEST_F(ChatScreen, AfterCtrlZALineIsEditedAsBefore) {
+TEST_F(ChatScreen, LineEditingResumesAfterCtrlZ) {
   const Tmux terminal("PS1='$ ' bash --norc --noprofile -i", 100, 24);
   terminal.type(command());
   terminal.press("Enter");
@@ -408,12 +412,12 @@ TEST_F(ChatScreen, AfterCtrlZALineIsEditedAsBefore) {
   EXPECT_TRUE(terminal.wait_for("you: one txw")) << terminal.screen();
 }
 
-TEST_F(ChatScreen, BegunInTheBackgroundItIsAsInFront) {
+TEST_F(ChatScreen, ShowsPromptAfterStartingInBackground) {
   const Tmux terminal("PS1='$ ' bash --norc --noprofile -i", 100, 24);
   terminal.type("(" + command() + ") &");
   terminal.press("Enter");
   ASSERT_TRUE(terminal.wait_until([&](const std::string& screen) {
-    terminal.press("Enter");  // a shell tells of it with its next prompt
+    terminal.press("Enter");  // The shell reports a stopped job at its next prompt.
     return screen.contains("Stopped");
   })) << terminal.screen();
   terminal.type("fg");
@@ -422,7 +426,7 @@ TEST_F(ChatScreen, BegunInTheBackgroundItIsAsInFront) {
       << terminal.screen();
 }
 
-TEST_F(ChatScreen, ALineOfTheHistoryIsSentAgainAndStaysAsItWas) {
+TEST_F(ChatScreen, EditingHistoryEntryLeavesOriginalUnchanged) {
   const Tmux terminal(command(), 80, 24);
   ASSERT_TRUE(terminal.wait_for("from yesterday"));
   terminal.type("one");
@@ -440,7 +444,7 @@ TEST_F(ChatScreen, ALineOfTheHistoryIsSentAgainAndStaysAsItWas) {
   EXPECT_THAT(bob_.sent(), ElementsAre("one", "one more", "one"));
 }
 
-TEST_F(ChatScreen, ARefusedLineIsMarkedPlainly) {
+TEST_F(ChatScreen, RefusedMessageIsMarkedNotSent) {
   const Tmux terminal(command(), 100, 24);
   ASSERT_TRUE(terminal.wait_for("from yesterday"));
   terminal.type("refuse me");
@@ -454,7 +458,7 @@ TEST_F(ChatScreen, ARefusedLineIsMarkedPlainly) {
   EXPECT_TRUE(terminal.wait_for("left with 0")) << terminal.screen();
 }
 
-TEST_F(ChatScreen, J22_ALostReplyIsUnknownAndAskedAgainUntilItIsToldAsSent) {
+TEST_F(ChatScreen, J22_LostReplyIsShownAsUnknownAndRetriedUntilSent) {
   const Tmux terminal(command(), 100, 24);
   ASSERT_TRUE(terminal.wait_for("from yesterday"));
   terminal.type("lose my reply");
@@ -471,8 +475,8 @@ TEST_F(ChatScreen, J22_ALostReplyIsUnknownAndAskedAgainUntilItIsToldAsSent) {
   EXPECT_TRUE(terminal.wait_for("left with 0")) << terminal.screen();
 }
 
-// "Not sent yet" was true when it was told, and is no longer.
-TEST_F(ChatScreen, J22_WhatBecomesUnknownOnlyLaterIsToldThen) {
+// The first notice says "not sent yet". That stops being true when a later attempt loses its reply.
+TEST_F(ChatScreen, J22_ReportsOutcomeThatBecomesUnknownOnLaterAttempt) {
   const Tmux terminal(command(), 100, 24);
   ASSERT_TRUE(terminal.wait_for("from yesterday"));
   terminal.type("lose late");
@@ -484,7 +488,7 @@ TEST_F(ChatScreen, J22_WhatBecomesUnknownOnlyLaterIsToldThen) {
   EXPECT_TRUE(terminal.wait_for("you: lose late")) << terminal.screen();
 }
 
-TEST_F(ChatScreen, J22_WhoLeavesMeanwhileIsToldThatItIsUnknownAndHowToAskAgain) {
+TEST_F(ChatScreen, J22_QuittingDuringRetryReportsUnknownOutcomeAndRetryCommand) {
   const Tmux terminal(command(), 100, 24);
   ASSERT_TRUE(terminal.wait_for("from yesterday"));
   terminal.type("lose for good");

@@ -1,4 +1,5 @@
-// `parley bench` where nothing can be measured: wrong arguments, nobody there, refused accounts.
+// Tests the failures of `parley bench`: bad arguments, unreachable nodes, and accounts that it cannot create
+// or delete.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -15,7 +16,7 @@ namespace {
 using ::testing::HasSubstr;
 using ::testing::IsEmpty;
 
-TEST(CliBench, WrongArgumentsAreNamed) {
+TEST(CliBench, UsageErrorNamesTheBadArgument) {
   const CliRunner nobody(to_string(dead_address()));
   for (const auto& [arguments, why] : std::vector<std::pair<std::vector<std::string>, std::string>>{
            {{"bench"}, "no command was given"},
@@ -34,7 +35,7 @@ TEST(CliBench, WrongArgumentsAreNamed) {
   }
 }
 
-TEST(CliBench, HelpSaysThatItLoadsTheCluster) {
+TEST(CliBench, HelpWarnsAboutLoadOnTheCluster) {
   const CliRunner nobody(to_string(dead_address()));
   for (const std::string kind : {"send", "read", "mix", "watch", "failover"}) {
     const CliResult result = nobody.run({"bench", kind, "--help"});
@@ -44,7 +45,7 @@ TEST(CliBench, HelpSaysThatItLoadsTheCluster) {
   }
 }
 
-TEST(CliBench, WhereNobodyAnswersItSaysSo) {
+TEST(CliBench, ReportsUnavailableIfNoNodeResponds) {
   const CliRunner nobody(to_string(dead_address()));
   const CliResult result = nobody.run({"bench", "send"});
   EXPECT_EQ(result.exit_code, 3);
@@ -55,7 +56,7 @@ TEST(CliBench, WhereNobodyAnswersItSaysSo) {
   EXPECT_TRUE(is_json_object(in_json.err)) << in_json.err;
 }
 
-TEST(CliBench, AccountsThatMayHaveBeenMadeAreNamed) {
+TEST(CliBench, ListsAccountsThatItCouldNotDelete) {
   Script script;
   script.create_account = [](grpc::ServerContext&, const v1::CreateAccountRequest&,
                              v1::CreateAccountResponse&) {

@@ -1,5 +1,5 @@
-// `parley cluster`: what an operator types, what is done, and what is said of it. The node is a real server
-// with a socket in its data folder; what becomes of the orders, the test says.
+// Tests the `parley cluster` commands: which admin operation each sends, and what it prints. The commands
+// talk to a real gateway through its admin socket, and the test decides the outcome of each operation.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -60,7 +60,7 @@ class CliCluster : public ::testing::Test {
   node::OrderOutcome answer_ = node::MembersChanged{base::Position(12)};
 };
 
-TEST_F(CliCluster, SaysInASentenceWhatIsDone) {
+TEST_F(CliCluster, SendsEachAdminOperationAndPrintsItsResult) {
   api_.node.adjust_status([](node::NodeStatus& status) {
     status.nodes.clear();
     for (std::uint32_t id = 1; id <= 4; ++id) {
@@ -85,7 +85,7 @@ TEST_F(CliCluster, SaysInASentenceWhatIsDone) {
                           node::TransferLeadership{}, node::TransferLeadership{base::NodeId(2)}));
 }
 
-TEST_F(CliCluster, TellsOfEachNodeWhetherItHasTheSameDataAndFailsIfOneHasNot) {
+TEST_F(CliCluster, VerifyListsEachNodeAndFailsOnMismatch) {
   const auto compared = [](const std::vector<node::Likeness>& nodes) {
     node::StatesCompared outcome{.position = base::Position(40), .nodes = {}};
     for (const node::Likeness likeness : nodes) {
@@ -114,7 +114,7 @@ TEST_F(CliCluster, TellsOfEachNodeWhetherItHasTheSameDataAndFailsIfOneHasNot) {
   EXPECT_EQ(run({"verify"}).exit_code, 3) << "nobody knows yet";
 }
 
-TEST_F(CliCluster, TellsRefusalsAndLostEndsApart) {
+TEST_F(CliCluster, ExitCodeDistinguishesRefusedUnavailableAndUnknown) {
   answer(node::OrderRefused{node::OrderRefusal::loses_spare});
   const auto refused = run({"remove", "3"});
   EXPECT_EQ(refused.exit_code, 1);
@@ -129,13 +129,13 @@ TEST_F(CliCluster, TellsRefusalsAndLostEndsApart) {
   EXPECT_EQ(orders_.back(), (node::ClusterOrder(node::RemoveNode{base::NodeId(3), true})));
 }
 
-TEST_F(CliCluster, PrintsTheMessageOfTheApi) {
+TEST_F(CliCluster, JsonPrintsTheApiResponse) {
   EXPECT_EQ(run({"add", "4", "192.0.2.4:7701", "--json"}).out, "{\"position\":\"12\"}\n");
   answer(node::OrderRefused{node::OrderRefusal::not_member});
   EXPECT_THAT(run({"replace", "9", "--json"}).err, HasSubstr("\"reason\":\"NOT_A_MEMBER\""));
 }
 
-TEST_F(CliCluster, ShowsTheStatusWithoutALogIn) {
+TEST_F(CliCluster, StatusNeedsNoLogin) {
   api_.node.adjust_status([](node::NodeStatus& status) {
     status.nodes.push_back({.id = base::NodeId(7), .peer_address = "192.0.2.7:7701", .healthy = true});
   });
@@ -149,7 +149,7 @@ TEST_F(CliCluster, ShowsTheStatusWithoutALogIn) {
   EXPECT_THAT(run({"status", "--json"}).out, HasSubstr("\"nodeId\":1"));
 }
 
-TEST_F(CliCluster, SaysWhatToDoWhereNoNodeIs) {
+TEST_F(CliCluster, ExplainsDataFolderWithoutRunningNode) {
   const TempFolder empty;
   const auto nowhere = CliRunner("").run({"cluster", "remove", "3", "--data", empty.path().string()});
   EXPECT_EQ(nowhere.exit_code, 2);
@@ -158,7 +158,7 @@ TEST_F(CliCluster, SaysWhatToDoWhereNoNodeIs) {
   EXPECT_EQ(CliRunner("").run({"cluster", "remove", "3", "--data", "/does/not/exist"}).exit_code, 2);
 }
 
-TEST_F(CliCluster, RefusesWhatIsNoNode) {
+TEST_F(CliCluster, RejectsInvalidNodeIdsAndAddresses) {
   for (const std::vector<std::string>& wrong : {std::vector<std::string>{"add", "4"},
                                                 {"add", "0", "192.0.2.4:7701"},
                                                 {"add", "4", "192.0.2.4"},

@@ -1,5 +1,5 @@
-// What is refused before any node is asked, and what the program makes of what only nodes can refuse: a
-// message that names the limit, the exit code, nothing sent, nothing on the terminal but that.
+// Tests input that the CLI rejects before it calls a node. The error must name the rule that was broken and
+// set the right exit code, and the CLI must send nothing and print nothing else.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -24,7 +24,7 @@ using ::testing::SizeIs;
 
 constexpr const char* kGoodPassword = "correct horse\n";
 
-// Counts what reaches it, of every kind that the cases below could send.
+// Counts the calls to every method that the test cases below could reach.
 class CountingServer {
  public:
   [[nodiscard]] Script script() {
@@ -53,7 +53,7 @@ class CountingServer {
 struct BadInput {
   std::vector<std::string> arguments;
   std::string input;
-  std::string names;  // what the message has to name
+  std::string names;  // Text that the error message must contain.
   int exit_code = 1;
 };
 
@@ -74,7 +74,7 @@ void expect_all_refused(const std::vector<BadInput>& cases) {
   EXPECT_EQ(server.calls(), 1) << "what is well is sent";
 }
 
-TEST(CliInput, WhatIsNoUtf8IsRefusedByTheLimitOfItsField) {
+TEST(CliInput, RejectsInvalidUtf8AndNamesTheFieldsRule) {
   const std::string name = "1 to 32 of a-z 0-9 . _ -";
   const std::string password = "save it as UTF-8";
   expect_all_refused({
@@ -98,7 +98,7 @@ TEST(CliInput, WhatIsNoUtf8IsRefusedByTheLimitOfItsField) {
   });
 }
 
-TEST(CliInput, PasswordsThatNobodyCanHave) {
+TEST(CliInput, RejectsInvalidPasswords) {
   const std::string limit = "8 to 128 bytes";
   const std::string too_long(1'000'000, 'p');
   expect_all_refused({
@@ -115,12 +115,13 @@ TEST(CliInput, PasswordsThatNobodyCanHave) {
   });
 }
 
-TEST(CliInput, BodiesThatAreTooLong) {
+TEST(CliInput, RejectsOversizedBodies) {
   std::string umlauts;
   while (umlauts.size() < 40'000) {
     umlauts += "\u00fc";
   }
-  // Cut off in the middle of a character, it is still too long, and not said to be no text.
+  // The CLI stops reading stdin at the limit, possibly in the middle of a character. It must then report the
+  // length, not invalid UTF-8.
   expect_all_refused({
       {{"send", "bob", "-"}, umlauts, "a message has 1 to 16384 bytes"},
       {{"send", "bob", "-"}, "a" + umlauts, "a message has 1 to 16384 bytes"},
@@ -128,7 +129,7 @@ TEST(CliInput, BodiesThatAreTooLong) {
   });
 }
 
-TEST(CliInput, NumbersAreWhatTheyLookLike) {
+TEST(CliInput, RejectsMalformedAndOutOfRangeNumbers) {
   const std::string ids = "is not a whole number from 1 on";
   expect_all_refused({
       {{"read", "x"}, "", ids, 2},
@@ -154,7 +155,7 @@ TEST(CliInput, NumbersAreWhatTheyLookLike) {
   });
 }
 
-TEST(CliInput, AddressesOfEveryOptionThatTakesOne) {
+TEST(CliInput, RejectsMalformedAddresses) {
   expect_all_refused({
       {{"--servers", "http://127.0.0.1:7700", "inbox"}, "", "leave \"http://\" out and write", 2},
       {{"--servers", "127.0.0.1:7700,grpc://127.0.0.1:7710", "inbox"}, "", "leave \"grpc://\" out", 2},
@@ -165,8 +166,8 @@ TEST(CliInput, AddressesOfEveryOptionThatTakesOne) {
   });
 }
 
-// What looks like an option or a command is still text where a text is expected.
-TEST(CliInput, AnOptionTakesOneWordAndATextTakesTheRest) {
+// Within a message's text, words that look like commands or options are just text.
+TEST(CliInput, OptionTakesOneWordAndTextTakesTheRest) {
   std::string body;
   Script script;
   script.send_message = [&body](grpc::ServerContext&, const v1::SendMessageRequest& request,
@@ -184,8 +185,8 @@ TEST(CliInput, AnOptionTakesOneWordAndATextTakesTheRest) {
   EXPECT_EQ(body, "hi");
 }
 
-// A token that no header can carry would end the program in the library below it.
-TEST(CliInput, ATokenThatIsNoneIsToldAndALogInMendsIt) {
+// gRPC aborts the process if a header value contains illegal characters, so the CLI checks the saved token.
+TEST(CliInput, InvalidSavedTokenIsReportedAndFixedByLogin) {
   const std::vector<std::string> tokens = {R"(a\nb)", R"(a\u0007b)", "\u00fcber", "with a space",
                                            std::string(20'000, 'x')};
   for (const std::string& token : tokens) {
@@ -205,8 +206,8 @@ TEST(CliInput, ATokenThatIsNoneIsToldAndALogInMendsIt) {
   }
 }
 
-// protobuf has a word to say on what it cannot parse: not on this terminal.
-TEST(CliInput, WhatALibrarySaysNeverReachesTheTerminal) {
+// protobuf logs an error when it parses a string with invalid UTF-8. That line must not reach the terminal.
+TEST(CliInput, LibraryLogOutputIsSuppressed) {
   Script script;
   script.list_messages = [](grpc::ServerContext&, const v1::ListMessagesRequest&,
                             v1::ListMessagesResponse& response) {

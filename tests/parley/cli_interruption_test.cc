@@ -1,5 +1,5 @@
-// Ctrl-C while a node has not answered: what is known of a write is told, and a read just ends. And output
-// that nobody can take.
+// Tests signals that arrive while a call is pending: a write reports its outcome as unknown, and a read just
+// terminates. It also tests a stdout that is blocked or cannot be written.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -22,7 +22,7 @@ using ::testing::HasSubstr;
 using ::testing::IsEmpty;
 using ::testing::Not;
 
-// Requests that come are kept without an answer until whoever sent them gives up.
+// Holds each request without responding until the client cancels it.
 class Silent {
  public:
   grpc::Status keep(grpc::ServerContext& context) {
@@ -59,7 +59,7 @@ class CliInterruption : public ::testing::Test {
   ScriptedPerson ann_{silent_script(silent_, request_id_)};
 };
 
-TEST_F(CliInterruption, AWriteSaysThatItsOutcomeIsUnknownAndHowToAskAgain) {
+TEST_F(CliInterruption, InterruptedWriteReportsUnknownOutcomeAndRequestId) {
   const auto result = interrupt({"send", "bob", "once", "--timeout", "100"}, SIGINT);
   EXPECT_EQ(result.exit_code, 4) << result.err;
   EXPECT_THAT(result.out, IsEmpty());
@@ -68,22 +68,22 @@ TEST_F(CliInterruption, AWriteSaysThatItsOutcomeIsUnknownAndHowToAskAgain) {
                                 HasSubstr("--request-id " + request_id_ + " asks again")));
 }
 
-TEST_F(CliInterruption, SoItDoesInJsonAndAtSigterm) {
+TEST_F(CliInterruption, SigtermDuringWriteReportsUnknownOutcomeInJson) {
   const auto result = interrupt({"send", "bob", "once", "--timeout", "100", "--json"}, SIGTERM);
   EXPECT_EQ(result.exit_code, 4) << result.err;
   EXPECT_THAT(result.err, AllOf(HasSubstr("OUTCOME_UNKNOWN"), HasSubstr("interrupted"),
                                 HasSubstr(R"("requestId":")" + request_id_ + "\"")));
 }
 
-// A shell's loop ends with a command that died of Ctrl-C, and only with such a one.
-TEST_F(CliInterruption, AReadDiesOfTheSignal) {
+// On Ctrl-C, a shell leaves a loop only if the running command was terminated by the signal.
+TEST_F(CliInterruption, InterruptedReadTerminatesByTheSignal) {
   const auto result = interrupt({"inbox", "--timeout", "100"}, SIGINT);
   EXPECT_EQ(result.signal, SIGINT) << result.exit_code << result.err;
   EXPECT_THAT(result.err, HasSubstr("interrupted"));
 }
 
-// As nohup does it, and a shell for what it starts in the background.
-TEST_F(CliInterruption, ASignalThatIsIgnoredStaysSo) {
+// nohup starts its command with a signal ignored, and a shell does the same for background jobs.
+TEST_F(CliInterruption, IgnoredSignalStaysIgnored) {
   ann_.cli().set_wrapper({"/bin/sh", "-c", R"(trap '' HUP; exec "$@")", "sh"});
   const auto result = interrupt({"inbox", "--timeout", "2"}, SIGHUP);
   EXPECT_EQ(result.signal, 0) << result.err;
@@ -91,8 +91,9 @@ TEST_F(CliInterruption, ASignalThatIsIgnoredStaysSo) {
   EXPECT_THAT(result.err, Not(HasSubstr("interrupted")));
 }
 
-// A pager that is stopped takes nothing; nobody has to be told anything, and a single signal ends it.
-TEST_F(CliInterruption, OutputThatNobodyTakesIsNoHindrance) {
+// The FIFO is never read, like the input of a stopped pager. A read has no outcome to report, so one signal
+// must terminate the process even while it is blocked on its output.
+TEST_F(CliInterruption, SignalTerminatesProcessBlockedOnOutput) {
   std::atomic<int> pages = 0;
   Script script;
   script.list_messages = [&](grpc::ServerContext&, const v1::ListMessagesRequest&,
@@ -111,7 +112,7 @@ TEST_F(CliInterruption, OutputThatNobodyTakesIsNoHindrance) {
   EXPECT_EQ(result.signal, SIGTERM) << result.exit_code << result.err;
 }
 
-TEST(CliOutput, ThatCannotBeWrittenIsTold) {
+TEST(CliOutput, ReportsUnwritableStdout) {
   Script script;
   script.list_messages = [](grpc::ServerContext&, const v1::ListMessagesRequest&,
                             v1::ListMessagesResponse& response) {

@@ -1,4 +1,4 @@
-// --json: whatever a command has to say, it says in JSON, for success and for every kind of error.
+// Tests that with --json every command prints only JSON, both on success and for every kind of error.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -22,14 +22,15 @@ using ::testing::IsEmpty;
 using ::testing::Not;
 
 struct Command {
-  std::vector<std::string> arguments;  // after its name
+  std::vector<std::string> arguments;  // The arguments after the command's name.
   std::string input;
   bool needs_login = true;
-  bool has_result = true;  // without more than a scripted server
+  bool has_result = true;  // Whether the command can succeed against the scripted server.
   bool calls_a_node = true;
 };
 
-// By name. Missing: `export`, `open`, `demo` and `bench` print JSON where there are nodes, `chat` never does.
+// Returns one invocation of each command, by name. `export`, `open`, `demo` and `bench` need real nodes to
+// produce a JSON result, and `chat` never produces one, so only their errors are tested here.
 std::map<std::string, Command> all_commands() {
   const std::string password = "correct horse\n";
   return {
@@ -45,7 +46,7 @@ std::map<std::string, Command> all_commands() {
       {"read", {{"12"}, ""}},
       {"delete", {{"12"}, ""}},
       {"unread", {}},
-      // With their results: tests/operating.
+      // tests/operating checks the successful results of the commands from here to `delete-file`.
       {"reset-password", {{"code", "--password-stdin"}, password, false, false}},
       {"sessions", {{}, "", true, false}},
       {"admin", {{"links"}, "", true, false}},
@@ -74,7 +75,7 @@ std::map<std::string, Command> all_commands() {
   };
 }
 
-// What stands under "Subcommands:" of the help, by name.
+// Returns the command names that --help lists under "Subcommands:".
 std::set<std::string> commands_of_help() {
   std::set<std::string> names;
   bool inside = false;
@@ -93,7 +94,7 @@ std::set<std::string> commands_of_help() {
 std::vector<std::string> in_json(const std::string& name, const Command& command) {
   std::vector<std::string> arguments = {name};
   arguments.insert(arguments.end(), command.arguments.begin(), command.arguments.end());
-  arguments.emplace_back("--json");  // before or after: another test has it in front
+  arguments.emplace_back("--json");  // Other tests put --json before the command.
   return arguments;
 }
 
@@ -143,7 +144,7 @@ Script script_that_answers() {
   return script;
 }
 
-// Nothing on stdout; on stderr objects, of which the last is the error.
+// Checks that stdout is empty, that stderr has only JSON objects, and that the last object is the error.
 void expect_error_in_json(const CliResult& result, int exit_code, const std::string& code) {
   EXPECT_EQ(result.exit_code, exit_code) << result.err;
   EXPECT_THAT(result.out, IsEmpty());
@@ -152,7 +153,7 @@ void expect_error_in_json(const CliResult& result, int exit_code, const std::str
                                                  HasSubstr("\"details\":[{\"reason\":\"")));
 }
 
-TEST(CliJson, EveryCommandOfTheHelpIsLookedAtHere) {
+TEST(CliJson, TestTableCoversEveryCommandInHelp) {
   std::set<std::string> here;
   for (const auto& [name, command] : all_commands()) {
     here.insert(name);
@@ -160,7 +161,7 @@ TEST(CliJson, EveryCommandOfTheHelpIsLookedAtHere) {
   EXPECT_EQ(commands_of_help(), here);
 }
 
-TEST(CliJson, EveryCommandsResultIsOneObjectAndAListsOneALine) {
+TEST(CliJson, ResultsAreOneObjectPerLine) {
   const std::map<std::string, std::size_t> lists = {{"users", 2}, {"inbox", 2}, {"history", 2}, {"watch", 2}};
   for (const auto& [name, command] : all_commands()) {
     if (!command.has_result) {
@@ -176,7 +177,7 @@ TEST(CliJson, EveryCommandsResultIsOneObjectAndAListsOneALine) {
   }
 }
 
-TEST(CliJson, WhatANodeRefusesIsOneObject) {
+TEST(CliJson, ServerErrorIsOneObject) {
   for (const auto& [name, command] : all_commands()) {
     if (!command.calls_a_node) {
       continue;
@@ -201,12 +202,13 @@ TEST(CliJson, WhatANodeRefusesIsOneObject) {
     const ScriptedPerson ann(script);
     const bool is_log_in = name == "login";
     const auto result = ann.run(in_json(name, command), is_log_in ? "wrong horse\n" : command.input);
-    const char* const code = command.has_result ? "NOT_FOUND" : "UNIMPLEMENTED";  // not in the script
+    // The scripted server has no handlers for the commands without `has_result`.
+    const char* const code = command.has_result ? "NOT_FOUND" : "UNIMPLEMENTED";
     expect_error_in_json(result, 1, is_log_in ? "UNAUTHENTICATED" : code);
   }
 }
 
-TEST(CliJson, WhereNobodyIsLoggedInOrNobodyAnswersThatIsOneObject) {
+TEST(CliJson, NotLoggedInOrUnavailableErrorIsOneObject) {
   for (const auto& [name, command] : all_commands()) {
     SCOPED_TRACE(name);
     const CliRunner stranger("127.0.0.1:1");
@@ -221,8 +223,8 @@ TEST(CliJson, WhereNobodyIsLoggedInOrNobodyAnswersThatIsOneObject) {
   }
 }
 
-// Also what is wrong before a command is known at all, wherever --json stands.
-TEST(CliJson, AWrongCommandLineIsOneObject) {
+// This includes errors that are found before the command is known, wherever --json appears.
+TEST(CliJson, UsageErrorIsOneObject) {
   for (const auto& [name, command] : all_commands()) {
     SCOPED_TRACE(name);
     expect_error_in_json(CliRunner("").run({name, "--no-such-option", "--json"}), 2, "INVALID_ARGUMENT");
@@ -237,8 +239,8 @@ TEST(CliJson, AWrongCommandLineIsOneObject) {
         {"inbox", "--limit", "--json"},
         {"--json", "--servers", "http://localhost:7700", "inbox"},
         {"--json", "--profile", "../x", "inbox"},
-        {"--json", "login", "ann"},                       // there is no terminal to ask on
-        {"--json", "login", "ann", "--password-stdin"}})  // and nothing on stdin
+        {"--json", "login", "ann"},                       // There is no terminal to prompt on.
+        {"--json", "login", "ann", "--password-stdin"}})  // stdin is empty.
   {
     SCOPED_TRACE(::testing::PrintToString(arguments));
     expect_error_in_json(CliRunner("").run(arguments), 2, "INVALID_ARGUMENT");
@@ -247,7 +249,7 @@ TEST(CliJson, AWrongCommandLineIsOneObject) {
   EXPECT_THAT(text.err, HasSubstr("parley: ")) << "after -- it is no option";
 }
 
-TEST(CliJson, ADamagedProfileIsOneObject) {
+TEST(CliJson, DamagedProfileErrorIsOneObject) {
   const ScriptedPerson ann({});
   std::ofstream(ann.profile()) << "servers = [\n";
   const auto result = ann.run({"--json", "inbox"});
@@ -255,7 +257,7 @@ TEST(CliJson, ADamagedProfileIsOneObject) {
   EXPECT_THAT(result.err, HasSubstr("default.toml: line "));
 }
 
-TEST(CliJson, WhatIsNoTextIsNoLessJson) {
+TEST(CliJson, ErrorWithInvalidUtf8IsStillValidJson) {
   Script script;
   script.list_messages = [](grpc::ServerContext&, const v1::ListMessagesRequest&, v1::ListMessagesResponse&) {
     return grpc::Status(grpc::StatusCode::NOT_FOUND, "there is no \xff\x1b[2J");
@@ -265,7 +267,7 @@ TEST(CliJson, WhatIsNoTextIsNoLessJson) {
   EXPECT_THAT(ann.run({"inbox"}).err, HasSubstr("parley: there is no \\xff\\x1b[2J"));
 }
 
-TEST(CliJson, AListsAgeAndAWatchsNoticesAreObjectsToo) {
+TEST(CliJson, StalenessAndWatchNoticesAreObjects) {
   const ScriptedPerson ann(script_that_answers());
   const auto stale = ann.run({"inbox", "--stale", "--json"});
   EXPECT_TRUE(are_json_objects(stale.err)) << stale.err;

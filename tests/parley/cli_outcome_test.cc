@@ -1,5 +1,5 @@
-// What the program says of a write whose reply was lost: that it is unknown and asked again, while that
-// happens, and in the end what became of it.
+// Tests what the CLI prints about a write whose reply was lost (scenario J22 in tests/scenarios.md). While it
+// retries, it reports the outcome as unknown. Afterwards it reports the final outcome.
 #include <fmt/format.h>
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -30,8 +30,9 @@ constexpr const char* kAskingAgain = "outcome unknown, asking again";
 
 enum class End : std::uint8_t { done, refused_in_the_log, never_told };
 
-// The first attempt is done and its reply lost. The second, once the test has seen what its user was told, is
-// refused for overload, which says nothing of the first. Then the end.
+// Scripts the attempts of one write. The first attempt fails as if its reply was lost. The second waits until
+// the CLI has printed its retry notice, and is then refused for overload, which does not settle the first
+// attempt. Later attempts get the given FinalOutcome.
 class LostReply {
  public:
   explicit LostReply(End end) : end_(end) {}
@@ -48,7 +49,7 @@ class LostReply {
     return end_ == End::done ? grpc::Status::OK
                              : refused_status(grpc::StatusCode::NOT_FOUND, "there is no such thing", 9);
   }
-  // Its user was told that it is asked again.
+  // Unblocks the retries once stderr (`err`) contains the retry notice `wanted`.
   void look(const std::string& err, const std::string& wanted) {
     if (err.contains(wanted)) {
       told_ = true;
@@ -95,7 +96,7 @@ struct Write {
   std::string input;
 };
 
-// Every command that changes something; `login` has no request_id, and a case of its own.
+// Returns the write commands under test. `login` has no request id, so it has its own test.
 std::vector<Write> all_writes() {
   return {{{"register", "bob", "--password-stdin"}, "correct horse\n"},
           {{"passwd", "--password-stdin"}, "correct horse\nbattery staple\n"},
@@ -125,7 +126,7 @@ CliResult run_write(const Write& write, LostReply& reply, const std::string& tim
                                [&](const std::string& err) { reply.look(err, wanted); });
 }
 
-TEST(CliOutcome, J22_AskedAgainAndDoneIsToldAsDone) {
+TEST(CliOutcome, J22_SuccessfulRetryIsReportedAsDone) {
   for (const Write& write : all_writes()) {
     SCOPED_TRACE(write.arguments.front());
     LostReply reply(End::done);
@@ -139,7 +140,7 @@ TEST(CliOutcome, J22_AskedAgainAndDoneIsToldAsDone) {
   }
 }
 
-TEST(CliOutcome, J22_AskedAgainAndRefusedInTheLogIsToldAsRefused) {
+TEST(CliOutcome, J22_RetryRefusedInTheLogIsReportedAsRefused) {
   for (const Write& write : all_writes()) {
     SCOPED_TRACE(write.arguments.front());
     LostReply reply(End::refused_in_the_log);
@@ -154,8 +155,8 @@ TEST(CliOutcome, J22_AskedAgainAndRefusedInTheLogIsToldAsRefused) {
   }
 }
 
-// A refusal for overload says nothing of the first attempt: it is never told as the end.
-TEST(CliOutcome, J22_RefusedForOverloadUntilTheTimeIsOverIsUnknownNeverFailed) {
+// A refusal for overload does not settle the first attempt, so it must never be reported as the outcome.
+TEST(CliOutcome, J22_OverloadUntilTimeoutIsReportedAsUnknown) {
   const std::vector<Write> writes = all_writes();
   for (const Write& write : {writes.front(), writes[3], writes.back()}) {
     SCOPED_TRACE(write.arguments.front());
@@ -173,8 +174,8 @@ TEST(CliOutcome, J22_RefusedForOverloadUntilTheTimeIsOverIsUnknownNeverFailed) {
   }
 }
 
-// What the last line says to do can be done, by every command that says it.
-TEST(CliOutcome, J22_EveryWriteTakesTheRequestIdThatItTold) {
+// After an unknown outcome, the CLI suggests retrying with --request-id. Every write must accept that option.
+TEST(CliOutcome, J22_EveryWriteAcceptsRequestIdOption) {
   const std::string id = "01890a5d-ac96-774c-bcce-b302099a8057";
   for (Write write : all_writes()) {
     SCOPED_TRACE(write.arguments.front());
@@ -185,7 +186,7 @@ TEST(CliOutcome, J22_EveryWriteTakesTheRequestIdThatItTold) {
   }
 }
 
-TEST(CliOutcome, J22_InJsonEachOfItIsOneObject) {
+TEST(CliOutcome, J22_RetryNoticeAndOutcomeAreJsonObjects) {
   LostReply done(End::done);
   const Write send{{"send", "bob", "once"}, ""};
   auto result = run_write(send, done, "60", {"--json"});
@@ -209,7 +210,7 @@ TEST(CliOutcome, J22_InJsonEachOfItIsOneObject) {
                              HasSubstr("\"requestId\":\"" + never_told.ids().front() + "\"")));
 }
 
-TEST(CliOutcome, J22_ALogInIsAskedAgainTooAndSaysThatThisDoesNoHarm) {
+TEST(CliOutcome, J22_LoginIsRetriedAndReportedAsSafeToRepeat) {
   std::atomic<int> attempts = 0;
   std::atomic<bool> is_lost_for_good = false;
   Script script;
@@ -230,8 +231,8 @@ TEST(CliOutcome, J22_ALogInIsAskedAgainTooAndSaysThatThisDoesNoHarm) {
   EXPECT_THAT(result.err, HasSubstr("the same command again does no harm"));
 }
 
-// On a terminal the line of progress gives way to what is told, and is gone in the end.
-TEST(CliOutcome, TheLineOfProgressLeavesNothingBehind) {
+// On a terminal, the result replaces the progress line.
+TEST(CliOutcome, ProgressLineIsErasedWhenCommandEnds) {
   std::atomic<bool> go_on = false;
   Script script;
   script.send_message = [&](grpc::ServerContext&, const v1::SendMessageRequest&,
@@ -242,7 +243,7 @@ TEST(CliOutcome, TheLineOfProgressLeavesNothingBehind) {
     return grpc::Status::OK;
   };
   ScriptedPerson ann(script);
-  // The first line is lost when tmux writes below that the pane is dead.
+  // Print an empty line first, because the top line scrolls away when tmux appends its "Pane is dead" notice.
   const Tmux terminal(fmt::format("echo; XDG_CONFIG_HOME={} {} send bob hello; echo left with $?",
                                   ann.cli().config_home().string(), program("parley").string()),
                       100, 24);

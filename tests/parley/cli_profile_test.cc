@@ -1,5 +1,5 @@
-// A profile that cannot be written: found out before a node is asked, and if not, never told as if nothing
-// had happened. And one that cannot be read.
+// Tests commands whose profile file cannot be written or read. The CLI should detect an unwritable profile
+// before it calls a node. If saving fails only afterwards, it must still report that the call took effect.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -28,7 +28,7 @@ using ::testing::Not;
 
 constexpr const char* kPasswordLine = "correct horse\n";
 
-// Ann, with a session, at a server that does whatever it is asked.
+// Logs ann in to a scripted server that accepts every write, and gives access to her profile file.
 class AnnsProfile {
  public:
   AnnsProfile() : server_(script()), cli_(to_string(server_.address())) {
@@ -50,9 +50,9 @@ class AnnsProfile {
     return names;
   }
   [[nodiscard]] int writes() const { return writes_; }
-  // The next write finds a folder in the profile's place when it is done.
+  // Makes the server replace the profile file with a folder during each write, so that saving it fails.
   void spoil_at_write() { spoils_ = true; }
-  // It is kept without an answer until whoever sent it gives up.
+  // Makes the server hold each write without responding until the client cancels it.
   void be_silent() { is_silent_ = true; }
 
  private:
@@ -100,8 +100,8 @@ class AnnsProfile {
 struct ProfileChange {
   std::vector<std::string> arguments;
   std::string input;
-  std::string said;        // on stdout, once it is done
-  int exit_code_not_kept;  // where it is done, and the profile cannot be written
+  std::string said;        // Printed on stdout when the write succeeds.
+  int exit_code_not_kept;  // The exit code if the write succeeds but the profile cannot be saved.
 };
 
 std::vector<ProfileChange> all_profile_changes() {
@@ -111,12 +111,12 @@ std::vector<ProfileChange> all_profile_changes() {
           {{"delete-account", "--password-stdin"}, kPasswordLine, "account deleted", 0}};
 }
 
-// No file may have a single byte, as on a disk without a free block.
+// Returns a wrapper command that simulates a full disk by limiting the size of files to zero.
 std::vector<std::string> full_disk() {
   return {"/bin/sh", "-c", R"(ulimit -f 0; trap '' XFSZ; exec "$@")", "sh"};
 }
 
-TEST(CliProfile, AFullDiskIsFoundOutBeforeANodeIsAsked) {
+TEST(CliProfile, FullDiskIsDetectedBeforeCallingNode) {
   for (const ProfileChange& change : all_profile_changes()) {
     SCOPED_TRACE(change.arguments.front());
     AnnsProfile ann;
@@ -141,7 +141,7 @@ TEST(CliProfile, AFullDiskIsFoundOutBeforeANodeIsAsked) {
   }
 }
 
-TEST(CliProfile, AWriteThatIsDoneIsToldAsDoneAlsoWhereTheProfileCannotBeWritten) {
+TEST(CliProfile, CompletedWriteIsReportedAsDoneEvenIfProfileCannotBeSaved) {
   for (const ProfileChange& change : all_profile_changes()) {
     SCOPED_TRACE(change.arguments.front());
     AnnsProfile ann;
@@ -156,7 +156,7 @@ TEST(CliProfile, AWriteThatIsDoneIsToldAsDoneAlsoWhereTheProfileCannotBeWritten)
   }
 }
 
-TEST(CliProfile, InJsonTooItIsDoneAndNothingSaysRefused) {
+TEST(CliProfile, JsonDoesNotReportRefusalIfProfileCannotBeSaved) {
   for (const ProfileChange& change : all_profile_changes()) {
     SCOPED_TRACE(change.arguments.front());
     AnnsProfile ann;
@@ -173,7 +173,7 @@ TEST(CliProfile, InJsonTooItIsDoneAndNothingSaysRefused) {
   }
 }
 
-TEST(CliProfile, AnInterruptionLeavesNothingBehind) {
+TEST(CliProfile, InterruptLeavesNoTemporaryFile) {
   for (const ProfileChange& change : all_profile_changes()) {
     SCOPED_TRACE(change.arguments.front());
     AnnsProfile ann;
@@ -199,7 +199,7 @@ TEST(CliProfile, AnInterruptionLeavesNothingBehind) {
   }
 }
 
-TEST(CliProfile, AFolderThatCannotBeMadeIsAProfileThatCannotBeWritten) {
+TEST(CliProfile, UncreatableConfigFolderIsProfileError) {
   AnnsProfile ann;
   ann.cli().set_wrapper({"/usr/bin/env", "XDG_CONFIG_HOME=/proc"});
   for (const char* const command : {"register", "login"}) {
@@ -212,7 +212,7 @@ TEST(CliProfile, AFolderThatCannotBeMadeIsAProfileThatCannotBeWritten) {
   EXPECT_EQ(ann.writes(), 0);
 }
 
-TEST(CliProfile, WhatIsNoProfileIsNotToldAsNobodyLoggedIn) {
+TEST(CliProfile, InvalidProfileIsNotReportedAsLoggedOut) {
   AnnsProfile ann;
   std::ofstream(ann.file()) << "account = 'ann'\ntoken = 5\n";
   const auto number = ann.cli().run({"inbox"});

@@ -38,14 +38,14 @@ struct Pipe {
   Pipe& operator=(const Pipe&) = delete;
 };
 
-// What happens while the program runs.
+// Actions to take while the program runs.
 struct Watched {
-  std::function<bool(const std::string& out)> until;  // `signal` is sent once, when this is so
+  std::function<bool(const std::string& out)> until;  // `signal` is sent once, when this returns true.
   int signal = 0;
   CliRunner::OnErr on_err;
 };
 
-// One run of the program, its three streams being pipes.
+// One run of the program, with pipes for stdin, stdout and stderr.
 class Child {
  public:
   Child(const std::vector<std::string>& arguments, const std::string& config_home) {
@@ -56,7 +56,7 @@ class Child {
           const_cast<char*>(argument.c_str()));  // NOLINT(cppcoreguidelines-pro-type-const-cast): execv
     }
     argv.push_back(nullptr);
-    // Made here: between fork and exec a child of a program with threads must not allocate.
+    // Build the environment now, because the child of a multithreaded process must not allocate before exec.
     std::vector<std::string> variables = {"XDG_CONFIG_HOME=" + config_home, "TZ=UTC"};
     std::vector<char*> environment;
     for (std::string& variable : variables) {
@@ -70,7 +70,7 @@ class Child {
     base::ensure(pid_ >= 0, "a child");
     if (pid_ == 0) {
       ::prctl(PR_SET_PDEATHSIG, SIGKILL);
-      ::setsid();  // no terminal: it cannot ask anybody
+      ::setsid();  // Detaches from the terminal, so that the program cannot prompt.
       ::dup2(in_.ends[0], STDIN_FILENO);
       ::dup2(out_.ends[1], STDOUT_FILENO);
       ::dup2(err_.ends[1], STDERR_FILENO);

@@ -1,5 +1,5 @@
-// CliRunner: runs build/<preset>/parley as a person would, with a home of its own, and keeps what it printed.
-// Owned by: a test.
+// CliRunner runs the built `parley` program as a child process and captures its output. Each runner has its
+// own temporary XDG_CONFIG_HOME, and thus its own profiles.
 #pragma once
 
 #include <chrono>
@@ -11,7 +11,7 @@
 
 namespace parley::testing {
 
-// A new folder under /tmp; gone with the object.
+// A new folder under /tmp. The destructor deletes it with its contents.
 class TempFolder {
  public:
   TempFolder();
@@ -24,15 +24,15 @@ class TempFolder {
   std::filesystem::path path_;
 };
 
-// What stands on each line, the last one with or without its end.
+// Splits `text` into lines without their newlines. The last line need not end in a newline.
 [[nodiscard]] std::vector<std::string> lines_of(std::string_view text);
 
-// build/<preset>/NAME of the tree that runs the tests.
+// Returns the path of the program `name` in the build folder, which PARLEY_BINARY_DIR specifies.
 [[nodiscard]] std::filesystem::path program(const std::string& name);
 
 struct CliResult {
-  int exit_code = -1;  // -1: it did not end by itself in time, or died of a signal
-  int signal = 0;      // that it died of
+  int exit_code = -1;  // -1 if the program timed out or was killed by a signal.
+  int signal = 0;      // The signal that killed the program, or zero.
   std::string out;
   std::string err;
 };
@@ -41,24 +41,26 @@ class CliRunner {
  public:
   using OnErr = std::function<void(const std::string& err)>;
 
+  // `servers` is passed to every run as --servers, unless it is empty.
   explicit CliRunner(std::string servers);
 
-  // Passwords and bodies go in by `input`. The program is killed after two minutes.
+  // Runs the program with `input` on its stdin, and waits for it to exit. Kills it after two minutes.
   [[nodiscard]] CliResult run(const std::vector<std::string>& arguments, const std::string& input = {}) const;
-  // Ends as run() does after a signal, sent once `out` contains `until`.
+  // Like run(), but sends `signal` once stdout contains `until`.
   [[nodiscard]] CliResult run_until(const std::vector<std::string>& arguments, const std::string& until,
                                     int signal) const;
-  // Ends as run() does after a signal, sent once `is_time` says so.
+  // Like run(), but sends `signal` once `should_signal` returns true.
   [[nodiscard]] CliResult run_signalled(const std::vector<std::string>& arguments, int signal,
                                         const std::function<bool()>& is_time,
                                         const std::string& input = {}) const;
-  // While it runs, `on_err` is told what stderr holds so far, whenever that has grown.
+  // Like run(), but calls `on_err` with all of stderr so far whenever more arrives.
   [[nodiscard]] CliResult run_watched(const std::vector<std::string>& arguments, const std::string& input,
                                       const OnErr& on_err) const;
 
   [[nodiscard]] const std::filesystem::path& config_home() const { return home_.path(); }
   [[nodiscard]] const std::string& servers() const { return servers_; }
-  // A command in front of the program's: another namespace, another clock.
+  // Sets a command that prefixes the program's command line, for example to change its network namespace or
+  // its clock.
   void set_wrapper(std::vector<std::string> wrapper) { wrapper_ = std::move(wrapper); }
   [[nodiscard]] const std::vector<std::string>& wrapper() const { return wrapper_; }
   void set_servers(std::string servers) { servers_ = std::move(servers); }

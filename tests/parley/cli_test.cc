@@ -1,4 +1,5 @@
-// The program against scripted servers: what it prints where, its exit codes, what it sends.
+// Tests the basic commands of the CLI against scripted servers: the requests that they send, their output on
+// stdout and stderr, and their exit codes.
 #include <gmock/gmock.h>
 #include <google/protobuf/util/json_util.h>
 #include <gtest/gtest.h>
@@ -26,7 +27,7 @@ using ::testing::Not;
 using ::testing::SizeIs;
 using ::testing::StartsWith;
 
-TEST(Cli, LoginKeepsServersAndTokenForItsOwnerAlone) {
+TEST(Cli, LoginSavesProfileWithOwnerOnlyPermissions) {
   ScriptedPerson ann({});
   const auto file = ann.cli().config_home() / "parley" / "default.toml";
   struct stat status{};
@@ -36,11 +37,11 @@ TEST(Cli, LoginKeepsServersAndTokenForItsOwnerAlone) {
   EXPECT_EQ(status.st_mode & 0777U, 0700U);
 }
 
-TEST(Cli, WhereNobodyListensItSaysSoLongBeforeItsTimeIsOver) {
+TEST(Cli, FailsFastIfNoServerIsListening) {
   const std::string first = to_string(dead_address());
   const std::string second = to_string(dead_address());
   const CliRunner cli(first + "," + second);
-  // Longer than the runner lets a program live.
+  // The timeout exceeds CliRunner's two-minute limit, so the test passes only if the CLI gives up early.
   const auto result = cli.run({"--timeout", "600", "login", "ann", "--password-stdin"}, "correct horse\n");
   EXPECT_EQ(result.exit_code, 3);
   EXPECT_THAT(result.err, HasSubstr("unavailable"));
@@ -67,7 +68,8 @@ Handler<v1::GetStatusRequest, v1::GetStatusResponse> status_of(std::uint32_t id,
   };
 }
 
-// Node 2 is known only from node 1's answer; node 3 is dead; a node of another cluster is none of ours.
+// The CLI learns the address of node 2 only from node 1's response. Node 3 is down. The address of node 4
+// leads to another cluster, whose response must be ignored.
 TEST(Cli, ClusterStatusShowsEachNodesOwnView) {
   Script second;
   second.get_status = status_of(2, v1::ROLE_FOLLOWER, 4321, {});
@@ -101,7 +103,7 @@ TEST(Cli, ClusterStatusShowsEachNodesOwnView) {
   EXPECT_EQ(parsed.node_id(), 1U);
 }
 
-TEST(Cli, WhatCannotBeUnderstoodIsNamed) {
+TEST(Cli, UsageErrorsNameTheProblem) {
   const CliRunner cli("");
   const auto bare = cli.run({});
   EXPECT_EQ(bare.exit_code, 2);
@@ -134,7 +136,7 @@ TEST(Cli, WithoutATerminalAPasswordComesFromStdinOnly) {
   EXPECT_THAT(result.err, HasSubstr("--password-stdin"));
 }
 
-TEST(Cli, UsageIsExitCode2OnStderr) {
+TEST(Cli, UsageErrorGoesToStderrWithExitCode2) {
   const CliRunner cli("");
   for (const std::vector<std::string>& arguments : {std::vector<std::string>{},
                                                     {"fly"},
@@ -168,14 +170,14 @@ TEST(Cli, EveryCommandHasHelpWithAnExample) {
   }
 }
 
-TEST(Cli, NotLoggedIn) {
+TEST(Cli, SuggestsLoginIfNotLoggedIn) {
   const CliRunner cli("127.0.0.1:1");
   const auto result = cli.run({"inbox"});
   EXPECT_EQ(result.exit_code, 1);
   EXPECT_THAT(result.err, HasSubstr("parley --servers 127.0.0.1:1 login NAME"));
 }
 
-TEST(Cli, NobodyThereIsUnavailableAndSaysSo) {
+TEST(Cli, UnreachableServerIsReportedAsUnavailable) {
   ScriptedPerson ann({});
   ann.cli().set_servers(to_string(dead_address()));
   const auto result = ann.run({"send", "bob", "hi", "--timeout", "0.5"});
@@ -208,7 +210,7 @@ TEST(Cli, SendsWordsAndStandardInput) {
   EXPECT_THAT(bodies, ElementsAre("see you at six", "a letter\nof two lines", "--json"));
 }
 
-TEST(Cli, AnUnknownOutcomeIsExitCode4AndTellsHowToAskAgain) {
+TEST(Cli, UnknownOutcomeExitsWith4AndPrintsRequestId) {
   std::mutex mutex;
   std::vector<std::string> ids;
   std::atomic<bool> healed = false;
@@ -238,7 +240,7 @@ TEST(Cli, AnUnknownOutcomeIsExitCode4AndTellsHowToAskAgain) {
   EXPECT_THAT(ids, ElementsAre(first));
 }
 
-TEST(Cli, FailsOverToALivingServer) {
+TEST(Cli, FailsOverToReachableServer) {
   Script script;
   script.send_message = [](grpc::ServerContext&, const v1::SendMessageRequest&, v1::SendMessageResponse&) {
     return grpc::Status::OK;
@@ -251,7 +253,7 @@ TEST(Cli, FailsOverToALivingServer) {
   }
 }
 
-// Pages of two of the numbers 1 to 5, either way round.
+// Returns a script that lists messages 1 to 5 in pages of two, oldest or newest first as requested.
 Script with_messages(const std::string& body) {
   Script script;
   script.list_messages = [body](grpc::ServerContext&, const v1::ListMessagesRequest& request,
@@ -274,7 +276,7 @@ Script with_messages(const std::string& body) {
   return script;
 }
 
-TEST(Cli, ListsGoThroughAllPages) {
+TEST(Cli, ListsFetchAllPages) {
   const ScriptedPerson ann(with_messages("hi"));
   const auto all = lines_of(ann.run({"inbox"}).out);
   ASSERT_THAT(all, SizeIs(5));
@@ -288,7 +290,7 @@ TEST(Cli, ListsGoThroughAllPages) {
             std::vector<std::string>{R"({"asOf":{"position":"12","clusterId":"","ageMs":340}})"});
 }
 
-TEST(Cli, AStaleListOfAccountsSaysHowOldItIs) {
+TEST(Cli, StaleAccountListReportsItsAge) {
   Script script;
   script.list_accounts = [](grpc::ServerContext&, const v1::ListAccountsRequest& request,
                             v1::ListAccountsResponse& response) {
@@ -303,7 +305,7 @@ TEST(Cli, AStaleListOfAccountsSaysHowOldItIs) {
   EXPECT_THAT(result.err, HasSubstr("340 ms old"));
 }
 
-TEST(Cli, JsonIsTheApisMessageOneALine) {
+TEST(Cli, JsonPrintsOneApiMessagePerLine) {
   const ScriptedPerson ann(with_messages("hi"));
   const auto all = lines_of(ann.run({"inbox", "--json"}).out);
   ASSERT_THAT(all, SizeIs(5));
@@ -326,7 +328,7 @@ TEST(Cli, ControlSequencesNeverReachTheTerminal) {
   }
 }
 
-TEST(Cli, ErrorsInJsonStandOnStderr) {
+TEST(Cli, JsonErrorsGoToStderr) {
   Script script;
   script.mark_read = [](grpc::ServerContext&, const v1::MarkReadRequest&, v1::MarkReadResponse&) {
     return refused_status(grpc::StatusCode::NOT_FOUND, "no such messages", 9);

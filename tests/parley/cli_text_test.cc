@@ -1,4 +1,5 @@
-// What was written arrives as it was written: messages, letters and passwords of the command line.
+// Tests that message texts and passwords reach the server as the user wrote them, whether they come from
+// arguments, stdin or a terminal. It also tests the password prompt.
 #include <fmt/format.h>
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -21,7 +22,7 @@ using ::testing::ElementsAre;
 using ::testing::HasSubstr;
 using ::testing::Not;
 
-// Notes what reaches it.
+// Records the message bodies and passwords that the server receives.
 class Post {
  public:
   [[nodiscard]] Script script() {
@@ -50,7 +51,7 @@ class Post {
   std::vector<std::string> texts_;
 };
 
-TEST(CliText, AMessageIsWhatWasTyped) {
+TEST(CliText, SendsMessageExactlyAsTyped) {
   Post post;
   const ScriptedPerson ann(post.script());
   for (const std::string text :
@@ -62,7 +63,7 @@ TEST(CliText, AMessageIsWhatWasTyped) {
   EXPECT_THAT(post.take(), ElementsAre("I like  C ++"));
 }
 
-TEST(CliText, ALetterFromWindowsIsTheLetterAlone) {
+TEST(CliText, NormalizesWindowsEncodingsAndLineEndings) {
   Post post;
   const ScriptedPerson ann(post.script());
   for (const std::string& letter : {"\xef\xbb\xbf"
@@ -81,7 +82,7 @@ TEST(CliText, ALetterFromWindowsIsTheLetterAlone) {
   EXPECT_EQ(latin.err, "parley: the text is not UTF-8; save it as UTF-8 and send it again\n");
 }
 
-TEST(CliText, AMessageWithNothingToReadIsRefused) {
+TEST(CliText, RejectsBlankMessage) {
   Post post;
   const ScriptedPerson ann(post.script());
   for (const std::string blank : {"", "   ", "\t\n", "\u00a0\u3000", "\u2003"}) {
@@ -93,7 +94,7 @@ TEST(CliText, AMessageWithNothingToReadIsRefused) {
   EXPECT_THAT(post.take(), ElementsAre());
 }
 
-TEST(CliText, AFolderIsNoLetter) {
+TEST(CliText, ReportsDirectoryAsUnreadableStdin) {
   ScriptedPerson ann({});
   ann.cli().set_wrapper({"/bin/sh", "-c", R"("$@" </tmp)", "sh"});
   const auto result = ann.run({"send", "bob", "-"});
@@ -101,7 +102,7 @@ TEST(CliText, AFolderIsNoLetter) {
   EXPECT_EQ(result.err, "parley: standard input cannot be read: Is a directory\n");
 }
 
-TEST(CliText, APasswordFromAFileIsTheOneThatCanBeTyped) {
+TEST(CliText, StripsBomAndLineEndingFromPassword) {
   Post post;
   const ScriptedPerson ann(post.script());
   for (const std::string line : {"battery staple\r\n",
@@ -119,8 +120,8 @@ TEST(CliText, APasswordFromAFileIsTheOneThatCanBeTyped) {
   EXPECT_THAT(post.take(), ElementsAre(longest));
 }
 
-// Of an account that was made when the line end was taken for a part of it.
-TEST(CliText, APasswordThatHadALineEndStillOpensItsAccount) {
+// An account may have been registered when the CLI still took a trailing "\r" as part of the password.
+TEST(CliText, RetriesWrongPasswordWithItsCarriageReturn) {
   Script script;
   std::vector<std::string> tried;
   script.change_password = [&tried](grpc::ServerContext&, const v1::ChangePasswordRequest& request,
@@ -135,7 +136,7 @@ TEST(CliText, APasswordThatHadALineEndStillOpensItsAccount) {
   EXPECT_THAT(tried, ElementsAre("correct horse", "correct horse\r"));
 }
 
-TEST(CliText, ANameIsLookedAtBeforeAPasswordIsAskedFor) {
+TEST(CliText, ValidatesNameBeforePromptingForPassword) {
   for (const char* const command : {"register", "login"}) {
     const auto result = CliRunner("127.0.0.1:1").run({command, "max mustermann"});
     EXPECT_EQ(result.exit_code, 1);
@@ -143,7 +144,7 @@ TEST(CliText, ANameIsLookedAtBeforeAPasswordIsAskedFor) {
   }
 }
 
-// A shell in a terminal, in which ann logs in.
+// Runs an interactive shell in a terminal, in which a test logs in as ann.
 class PasswordOnATerminal : public ::testing::Test {
  protected:
   void log_in(const std::string& after = "") const {
@@ -157,17 +158,17 @@ class PasswordOnATerminal : public ::testing::Test {
                  100, 24};
 };
 
-TEST_F(PasswordOnATerminal, ItCanBeInterruptedInTheMiddle) {
+TEST_F(PasswordOnATerminal, CanBeInterruptedAfterPartialInput) {
   log_in();
   ASSERT_TRUE(terminal_.wait_for("Password:")) << terminal_.screen();
   terminal_.type("half a");
-  terminal_.press("C-d");  // hands out what was typed so far
+  terminal_.press("C-d");  // Passes the partial line to the program.
   terminal_.press("C-c");
   ASSERT_TRUE(terminal_.wait_for("no password was given")) << terminal_.screen();
   EXPECT_THAT(terminal_.screen(), Not(HasSubstr("half a")));
 }
 
-TEST(CliText, ASignalAtAPasswordGivesTheTerminalBackWithEcho) {
+TEST(CliText, SignalAtPasswordPromptRestoresEcho) {
   ScriptedPerson ann({});
   const Tmux terminal(fmt::format("XDG_CONFIG_HOME={} sh -c 'trap : QUIT; {} login ann; cat'",
                                   ann.cli().config_home().string(), program("parley").string()),
@@ -179,11 +180,12 @@ TEST(CliText, ASignalAtAPasswordGivesTheTerminalBackWithEcho) {
   EXPECT_TRUE(terminal.wait_for("shown again")) << terminal.screen();
 }
 
-// The shell's own mode of the terminal is not the one to ask in.
-TEST_F(PasswordOnATerminal, ItIsAskedForInFrontOnly) {
+// While the CLI is in the background, the terminal is in the shell's own mode, which is unsuitable for the
+// prompt.
+TEST_F(PasswordOnATerminal, IsPromptedForOnlyInForeground) {
   log_in(" &");
   ASSERT_TRUE(terminal_.wait_until([&](const std::string& screen) {
-    terminal_.press("Enter");  // a shell tells of it with its next prompt
+    terminal_.press("Enter");  // The shell reports a stopped job at its next prompt.
     return screen.contains("Stopped");
   })) << terminal_.screen();
   terminal_.type("fg");
@@ -194,8 +196,8 @@ TEST_F(PasswordOnATerminal, ItIsAskedForInFrontOnly) {
   EXPECT_TRUE(terminal_.wait_for("logged in as ann")) << terminal_.screen();
 }
 
-// The shell had the terminal in between, and gives it back with echo.
-TEST_F(PasswordOnATerminal, ItIsHiddenAlsoAfterCtrlZ) {
+// The shell turns echo back on while the CLI is stopped, so the CLI must disable echo again when it resumes.
+TEST_F(PasswordOnATerminal, StaysHiddenAfterCtrlZ) {
   log_in();
   ASSERT_TRUE(terminal_.wait_for("Password:")) << terminal_.screen();
   terminal_.press("C-z");

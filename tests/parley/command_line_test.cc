@@ -1,3 +1,4 @@
+// Tests the command-line parser: free text, the position of options, lists, error messages and help.
 #include "parley/command_line.h"
 
 #include <gmock/gmock.h>
@@ -13,7 +14,7 @@ using ::testing::ElementsAre;
 using ::testing::HasSubstr;
 using ::testing::IsEmpty;
 
-// parley [--json] [--servers A,B] send|users|read, as the program has them.
+// Defines a subset of the real command line: parley [--json] [--servers A,B] send|users|read.
 class CommandLine : public ::testing::Test {
  protected:
   CommandLine() {
@@ -53,7 +54,7 @@ class CommandLine : public ::testing::Test {
   std::vector<std::string> servers_;
 };
 
-TEST_F(CommandLine, ATextIsWhatWasTyped) {
+TEST_F(CommandLine, FreeTextIsPassedUnchanged) {
   const std::vector<std::vector<std::string>> texts = {{"[milk, bread]"},
                                                        {"[]"},
                                                        {"[[x]]"},
@@ -100,7 +101,7 @@ TEST_F(CommandLine, ATextIsWhatWasTyped) {
   }
 }
 
-TEST_F(CommandLine, OptionsStandAnywhereAroundAText) {
+TEST_F(CommandLine, OptionsMayPrecedeOrFollowFreeText) {
   for (const std::vector<std::string>& words :
        {std::vector<std::string>{"--json", "send", "bob", "hi", "all"},
         {"send", "--json", "bob", "hi", "all"},
@@ -117,8 +118,8 @@ TEST_F(CommandLine, OptionsStandAnywhereAroundAText) {
   }
 }
 
-// Nothing of it is sent, and the way to write it is told.
-TEST_F(CommandLine, WhatMayBeAMistypedOptionIsRefused) {
+// Such a word must not be sent as text. The error explains how to send it literally, after "--".
+TEST_F(CommandLine, RejectsLikelyMistypedOption) {
   for (const std::vector<std::string>& words : {std::vector<std::string>{"send", "bob", "-hello"},
                                                 {"send", "bob", "hi", "--jsn"},
                                                 {"send", "bob", "hi", "--help"},
@@ -135,21 +136,21 @@ TEST_F(CommandLine, WhatMayBeAMistypedOptionIsRefused) {
   EXPECT_EQ(parse_words({"send", "bob", "--"}).mistake, "TEXT is required; - reads it from standard input");
 }
 
-TEST_F(CommandLine, NamesAndPatternsAreTextToo) {
+TEST_F(CommandLine, PatternsArePassedUnchanged) {
   for (const char* const pattern : {"[ab]*", "[ab]", "a,b", "{}", "-*", "", "++"}) {
     EXPECT_EQ(parse_words({"users", pattern}).mistake, "");
     EXPECT_EQ(name_, pattern);
   }
 }
 
-TEST_F(CommandLine, IdsAreTakenAsListsShowThem) {
+TEST_F(CommandLine, AcceptsIdsWithBracketsAndCommas) {
   EXPECT_EQ(parse_words({"read", "[12]", "15,", "16, 17", "18"}).mistake, "");
   EXPECT_THAT(ids_, ElementsAre(12, 15, 16, 17, 18));
   EXPECT_THAT(parse_words({"read", "[]"}).mistake, HasSubstr("\"[]\" is not a whole number"));
   EXPECT_THAT(parse_words({"read", "1", ""}).mistake, HasSubstr("\"\" is not a whole number"));
 }
 
-TEST_F(CommandLine, AListOfServersMayHaveBlanks) {
+TEST_F(CommandLine, ServerListMayContainSpaces) {
   EXPECT_EQ(parse_words({"--servers", "a:1, b:2", "users", "--servers", " [::1]:3 "}).mistake, "");
   EXPECT_THAT(servers_, ElementsAre("a:1", "b:2", "[::1]:3"));
   EXPECT_THAT(parse_words({"--servers", "a b:1", "users"}).mistake,
@@ -157,7 +158,7 @@ TEST_F(CommandLine, AListOfServersMayHaveBlanks) {
   EXPECT_THAT(parse_words({"--servers", " ", "users"}).mistake, HasSubstr("an address is missing"));
 }
 
-TEST_F(CommandLine, HelpIsOfTheCommandBeforeIt) {
+TEST_F(CommandLine, HelpDescribesThePrecedingCommand) {
   const Parsed all = parse_words({"--help"});
   EXPECT_EQ(all.wish, Wish::help);
   EXPECT_THAT(help_of(all.path), HasSubstr("\nSubcommands:\n  send"));

@@ -1,4 +1,5 @@
-// What the demo draws: bars, marks, the table, and that all of it fits the terminal.
+// Tests what `parley demo` draws: the strip chart, its marks, the node table, and the layout at different
+// terminal sizes.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -24,7 +25,7 @@ TEST(StripChart, BarsAreEighthsAndZeroIsBlank) {
   EXPECT_THAT(bars({}, 8, 1), ElementsAre(""));
 }
 
-TEST(StripChart, MarksStandWhereTheyHappened) {
+TEST(StripChart, MarksAppearAtTheirColumn) {
   EXPECT_THAT(mark_lines({{2, "kill 3"}, {12, "back 3"}}, 22, 1), ElementsAre("  ▼ kill 3  ▼ back 3  "));
   EXPECT_THAT(mark_lines({{0, "kill 3"}, {4, "back 3"}}, 12, 2), ElementsAre("▼ kill 3    ", "    ▼ back 3"));
   EXPECT_THAT(mark_lines({{0, "kill 3"}, {4, "back 3"}}, 12, 1), ElementsAre("▼ ki▼ back 3"))
@@ -40,7 +41,7 @@ TEST(StripChart, TextIsCutByCharactersNotBytes) {
   EXPECT_EQ(render({{"ab", Style::bad}, {"c"}}, 2, true), "\x1b[1;31mab\x1b[0m");
 }
 
-TEST(AckTimes, CountsColumnsThatAreOver) {
+TEST(AckTimes, CountsOnlyCompletedColumns) {
   const Time begin{std::chrono::seconds(100)};
   AckTimes times;
   for (const int ms : {0, 10, 99, 100, 350, 399, 405}) {
@@ -50,7 +51,7 @@ TEST(AckTimes, CountsColumnsThatAreOver) {
   EXPECT_EQ(times.count_since(begin + milliseconds(350)), 3);
 }
 
-TEST(AckTimes, TheLongestSilenceSpansTheMomentItIsAskedFrom) {
+TEST(AckTimes, LongestGapIncludesGapsAtBothEndsOfRange) {
   const Time begin{std::chrono::seconds(100)};
   AckTimes times;
   EXPECT_EQ(times.longest_silence(begin, begin + milliseconds(70)), milliseconds(70));
@@ -92,7 +93,7 @@ std::string text_of(const std::vector<StyledLine>& lines) {
   return text;
 }
 
-TEST(DemoPicture, ShowsNodesGapAndCounts) {
+TEST(DemoDashboard, ShowsNodesGapAndCounts) {
   const std::string text = text_of(lay_out(example(), {.columns = 80, .rows = 24}));
   EXPECT_THAT(text, HasSubstr("1    killed   -"));
   EXPECT_THAT(text, HasSubstr("2    runs     LEADER        4     12,345     12,344"));
@@ -105,7 +106,7 @@ TEST(DemoPicture, ShowsNodesGapAndCounts) {
   EXPECT_THAT(text, HasSubstr("ann: \\x1b[2Jhello")) << "people's text is shown, not obeyed";
 }
 
-TEST(DemoPicture, FitsEveryTerminal) {
+TEST(DemoDashboard, FitsEveryTerminal) {
   for (const std::size_t columns : {20U, 40U, 79U, 80U, 200U}) {
     for (const std::size_t rows : {5U, 20U, 24U, 60U}) {
       const auto lines = lay_out(example(), {.columns = columns, .rows = rows});
@@ -117,7 +118,7 @@ TEST(DemoPicture, FitsEveryTerminal) {
   }
 }
 
-TEST(DemoPicture, WhoHasNoVoteIsCalledWhatItIs) {
+TEST(DemoDashboard, LabelsLearnersAndJoiningNodes) {
   Picture picture = example();
   picture.rows[0].standing = Standing::learner;
   picture.rows[3].standing = Standing::joining;
@@ -130,8 +131,9 @@ TEST(DemoPicture, WhoHasNoVoteIsCalledWhatItIs) {
   EXPECT_THAT(one_line(picture), HasSubstr("4:runs(joining) 5:runs(learner)"));
 }
 
-// What stands above the new row, and the keys below, stay where they are; the chart keeps its height.
-TEST(DemoPicture, OneMoreNodeMovesNothingElse) {
+// The lines above the new row and the key help at the bottom keep their positions. The chart moves down and
+// keeps its height.
+TEST(DemoDashboard, AddingNodeKeepsRestOfLayoutStable) {
   const auto before = lay_out(example(), {.columns = 80, .rows = 24});
   Picture picture = example();
   for (const int node : {6, 7}) {
@@ -150,7 +152,7 @@ TEST(DemoPicture, OneMoreNodeMovesNothingElse) {
   }
 }
 
-TEST(DemoPicture, OneLineSaysTheSame) {
+TEST(DemoDashboard, SummaryLineShowsNodeStates) {
   EXPECT_THAT(one_line(example()), HasSubstr("1:killed 2:runs(leader) 3:cut off"));
 }
 

@@ -1,4 +1,5 @@
-// The demo's parts: the count finds what is planted, the proxies cut links, the script waits for calm.
+// Tests the components of `parley demo`: the write history checker, the automatic script, the timeline, the
+// peer proxies and child processes.
 #include <arpa/inet.h>
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -29,7 +30,7 @@ using ::testing::ElementsAre;
 using ::testing::HasSubstr;
 using testing::wait_until;
 
-// Three writes that were acknowledged and shown, one that was refused.
+// Starts with three writes that were acknowledged and delivered, and one write that was refused.
 class Counting : public ::testing::Test {
  protected:
   Counting() {
@@ -46,7 +47,7 @@ class Counting : public ::testing::Test {
   Record record_;
 };
 
-TEST_F(Counting, WhatIsRightIsClean) {
+TEST_F(Counting, CorrectHistoryIsClean) {
   const Verdict verdict = record_.check({right(), right()});
   EXPECT_TRUE(verdict.is_clean());
   EXPECT_THAT(verdict.complaints, ElementsAre());
@@ -55,7 +56,7 @@ TEST_F(Counting, WhatIsRightIsClean) {
   EXPECT_EQ(verdict.counts.refused, 1);
 }
 
-TEST_F(Counting, APlantedLossIsToldOnceHoweverManyNodesLackIt) {
+TEST_F(Counting, LostWriteIsReportedOnceForAllNodes) {
   auto lacks = right();
   lacks.erase(lacks.begin() + 1);
   const Verdict verdict = record_.check({right(), lacks, lacks});
@@ -64,7 +65,7 @@ TEST_F(Counting, APlantedLossIsToldOnceHoweverManyNodesLackIt) {
   EXPECT_THAT(verdict.complaints, ElementsAre(HasSubstr("#1 was acknowledged as message 11, and node 2")));
 }
 
-TEST_F(Counting, APlantedDoubleIsTold) {
+TEST_F(Counting, DuplicateIsReported) {
   auto twice = right();
   twice.push_back({Speaker::ann, 2, 13});
   const Verdict verdict = record_.check({twice});
@@ -72,7 +73,7 @@ TEST_F(Counting, APlantedDoubleIsTold) {
   EXPECT_THAT(verdict.complaints, ElementsAre(HasSubstr("#2 is there 2 times")));
 }
 
-TEST_F(Counting, ShownTwiceIsDoubledAndNeverShownIsLost) {
+TEST_F(Counting, DeliveredTwiceIsDuplicateAndNeverDeliveredIsLost) {
   record_.delivered(Speaker::bob, 0, 10);
   record_.acknowledged(record_.begin(Speaker::bob), 14);
   EXPECT_FALSE(record_.all_acknowledged_are_delivered());
@@ -85,7 +86,7 @@ TEST_F(Counting, ShownTwiceIsDoubledAndNeverShownIsLost) {
   EXPECT_EQ(record_.check({held}).lost, 0) << "a watch that said that it left something out";
 }
 
-TEST_F(Counting, AnotherIdARefusalThatIsThereAndAWrongOrderAreTold) {
+TEST_F(Counting, ReportsChangedIdStoredRefusalAndWrongOrder) {
   auto moved = right();
   moved[0].id = 20;
   moved.push_back({Speaker::bob, 3, 9});
@@ -95,7 +96,7 @@ TEST_F(Counting, AnotherIdARefusalThatIsThereAndAWrongOrderAreTold) {
   EXPECT_EQ(verdict.misordered, 1) << "begun after message 12 was acknowledged, and is before it";
 }
 
-TEST_F(Counting, WhatPeopleTypeBesideItIsTheirs) {
+TEST_F(Counting, IgnoresMessagesTypedByUsers) {
   auto held = right();
   held.push_back({Speaker::bob, 1, 15});
   held.push_back({Speaker::ann, 99, 16});
@@ -105,7 +106,7 @@ TEST_F(Counting, WhatPeopleTypeBesideItIsTheirs) {
   EXPECT_FALSE(number_of("hello"));
 }
 
-TEST_F(Counting, AnUnknownOutcomeIsCountedOnceItIsKnown) {
+TEST_F(Counting, UnknownOutcomeCountsAsResolvedOnceAcknowledged) {
   const std::size_t number = record_.begin(Speaker::bob);
   record_.became_unknown(number);
   record_.became_unknown(number);
@@ -116,7 +117,7 @@ TEST_F(Counting, AnUnknownOutcomeIsCountedOnceItIsKnown) {
   EXPECT_EQ(record_.counts().open, 0);
 }
 
-TEST(DemoScript, WaitsForCalmBetweenTwoActs) {
+TEST(DemoScript, WaitsForStableClusterBetweenActions) {
   auto script = Script::parse("lb", milliseconds(1'000));
   ASSERT_TRUE(script);
   const Time begin{std::chrono::seconds(100)};
@@ -132,7 +133,7 @@ TEST(DemoScript, WaitsForCalmBetweenTwoActs) {
   EXPECT_FALSE(Script::parse("lx", milliseconds(1)));
 }
 
-TEST(DemoScript, PassesOverWhatCannotBeDone) {
+TEST(DemoScript, SkipsActionThatStaysImpossible) {
   auto script = Script::parse("aw", milliseconds(0));
   ASSERT_TRUE(script);
   const Time begin{std::chrono::seconds(100)};
@@ -145,7 +146,7 @@ TEST(DemoScript, PassesOverWhatCannotBeDone) {
   EXPECT_FALSE(script->is_hopeless(begin + milliseconds(10'100)));
 }
 
-TEST(DemoStory, EachFaultHasItsOwnSilence) {
+TEST(DemoTimeline, MeasuresGapOfEachFaultSeparately) {
   const Time begin{std::chrono::seconds(100)};
   Story story(begin);
   story.add({.time = begin, .text = "killed node 1", .is_fault = true});
@@ -159,7 +160,7 @@ TEST(DemoStory, EachFaultHasItsOwnSilence) {
   EXPECT_EQ(lines[2].silence, milliseconds(100));
 }
 
-// A socket of this process, closed with the object.
+// Owns a TCP socket and closes it on destruction.
 class Socket {
  public:
   explicit Socket(int file) : file_(file) {}
@@ -191,7 +192,7 @@ class Socket {
   void say(const std::string& what) const {
     EXPECT_EQ(::send(file_, what.data(), what.size(), MSG_NOSIGNAL), static_cast<ssize_t>(what.size()));
   }
-  // What has come by now, without waiting. "(closed)": nothing will.
+  // Returns the bytes that have arrived, without blocking. Returns "(closed)" at the end of the stream.
   [[nodiscard]] std::string heard() const {
     std::array<char, 100> buffer{};
     const ssize_t got = ::recv(file_, buffer.data(), buffer.size(), MSG_DONTWAIT);
@@ -204,7 +205,7 @@ class Socket {
 
 Socket new_socket() { return Socket(::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0)); }
 
-// This process is node 1, and also what listens as node 2.
+// The test process plays both nodes: it dials as node 1 and listens as node 2.
 class Proxies : public ::testing::Test {
  protected:
   Proxies() : port_(listener_.listen()) {
@@ -232,7 +233,7 @@ class Proxies : public ::testing::Test {
   std::unique_ptr<PeerProxies> proxies_;
 };
 
-TEST_F(Proxies, PassBothWaysAndAnEndEndsBoth) {
+TEST_F(Proxies, ForwardBothWaysAndPropagateClose) {
   const Socket dialler = new_socket();
   ASSERT_TRUE(dialler.dial(door(2)));
   {
@@ -245,7 +246,7 @@ TEST_F(Proxies, PassBothWaysAndAnEndEndsBoth) {
   EXPECT_TRUE(hears(dialler, "(closed)"));
 }
 
-TEST_F(Proxies, ALinkThatIsCutIsSilentAndLosesNothing) {
+TEST_F(Proxies, CutLinkHoldsBytesUntilHealed) {
   const Socket dialler = new_socket();
   ASSERT_TRUE(dialler.dial(door(2)));
   const Socket node = accept();
@@ -253,7 +254,7 @@ TEST_F(Proxies, ALinkThatIsCutIsSilentAndLosesNothing) {
   ASSERT_TRUE(hears(node, "before"));
   proxies_->cut(1);
   dialler.say("while it is cut");
-  // Another link of nobody who is cut off proves that the proxies had time to pass it on.
+  // A connection that is opened during the cut must also be held until the link is healed.
   const Socket late = new_socket();
   ASSERT_TRUE(late.dial(door(2)));
   late.say("late");
@@ -269,11 +270,11 @@ TEST_F(Proxies, ALinkThatIsCutIsSilentAndLosesNothing) {
   EXPECT_TRUE(hears(second, "late"));
 }
 
-TEST_F(Proxies, WhoIsNoNodeOrDialsADeadOneIsClosed) {
+TEST_F(Proxies, CloseConnectionsToDeadNodeOrFromUnknownProcess) {
   const Socket to_dead = new_socket();
   ASSERT_TRUE(to_dead.dial(door(1))) << "nothing listens behind it";
   EXPECT_TRUE(hears(to_dead, "(closed)"));
-  proxies_->started(1, 1);  // so this process is nobody
+  proxies_->started(1, 1);  // Node 1 is now pid 1, so this process is not a node.
   const Socket stranger = new_socket();
   ASSERT_TRUE(stranger.dial(door(2)));
   EXPECT_TRUE(hears(stranger, "(closed)"));
@@ -290,7 +291,7 @@ TEST(SocketOwner, IsFoundAmongTheCandidatesOnly) {
   EXPECT_FALSE(owner_of_other_end(accepted.file(), without));
 }
 
-TEST(DemoChild, EndsWithItsOwnerAndTellsHowItEnded) {
+TEST(DemoChildProcess, IsKilledOnDestructionAndReportsExitStatus) {
   auto child = Child::start({"sleep", "1000"}, "/dev/null");
   ASSERT_TRUE(child);
   const pid_t id = child->id();

@@ -1,4 +1,4 @@
-// Who votes while nodes come, go and lose their disks, and what the demo tells of it.
+// Tests VoterTracker, with which the demo reports which nodes vote as they join, fail and lose their disks.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -27,7 +27,7 @@ class WhoVotes : public ::testing::Test {
   Votes votes_;
 };
 
-TEST_F(WhoVotes, AWipedNodeVotesOnceItWasTakenInAndHasLearned) {
+TEST_F(WhoVotes, WipedNodeIsJoiningThenLearnerThenVoter) {
   votes_.came_empty(3);
   EXPECT_THAT(told({.term = 2, .votes = {{1, true}, {2, true}, {3, true}}}), IsEmpty())
       << "that is what it was before";
@@ -42,7 +42,7 @@ TEST_F(WhoVotes, AWipedNodeVotesOnceItWasTakenInAndHasLearned) {
   EXPECT_FALSE(votes_.newcomer());
 }
 
-TEST_F(WhoVotes, ANewNodeIsUnknownUntilItIsTakenIn) {
+TEST_F(WhoVotes, NewNodeIsJoiningUntilLeaderListsIt) {
   votes_.came_empty(4);
   EXPECT_THAT(told({.term = 2, .votes = {{1, true}, {2, true}, {3, true}}}), IsEmpty());
   EXPECT_EQ(votes_.standing(4), Standing::joining);
@@ -51,7 +51,7 @@ TEST_F(WhoVotes, ANewNodeIsUnknownUntilItIsTakenIn) {
       << "nobody was asked while it learned";
 }
 
-TEST_F(WhoVotes, WhoStaysAwayLosesItsVoteAndGetsItBack) {
+TEST_F(WhoVotes, ReportsDemotionAndPromotionOfAbsentNodes) {
   EXPECT_THAT(told({.term = 3, .votes = {{1, true}, {2, false}, {3, false}}}),
               ElementsAre("nodes 2 and 3 stayed away: the majority is counted without them"));
   EXPECT_FALSE(votes_.newcomer()) << "it has its data";

@@ -1,3 +1,4 @@
+// Tests the findings and remedies that `parley cluster doctor` derives from the nodes' reports.
 #include "parley/diagnosis.h"
 
 #include <gtest/gtest.h>
@@ -7,7 +8,8 @@
 namespace parley::cli {
 namespace {
 
-// What is not well where the third of three nodes says this.
+// Diagnoses two healthy nodes and `third`, and returns the findings that are not OK. A "!" after the subject
+// marks an error, and a ":" marks a warning.
 std::string ailments(const NodeReport& third) {
   std::string all;
   for (const Finding& finding : diagnose(
@@ -21,7 +23,7 @@ std::string ailments(const NodeReport& third) {
   return all;
 }
 
-TEST(Diagnosis, OnlyANodeThatReachesAMajorityProposesToReplaceAnother) {
+TEST(Diagnosis, SuggestsReplacingNodeOnlyIfMajorityIsReachable) {
   const auto proposes_replace = [](bool is_writable) {
     const std::vector<NodeSeen> nodes = {{.id = 1, .report = NodeReport()},
                                          {.id = 2, .report = NodeReport{.is_writable = is_writable}},
@@ -33,7 +35,7 @@ TEST(Diagnosis, OnlyANodeThatReachesAMajorityProposesToReplaceAnother) {
   EXPECT_FALSE(proposes_replace(false));
 }
 
-TEST(Diagnosis, NamesEachAilmentWithItsNode) {
+TEST(Diagnosis, ReportsEachProblemWithItsNode) {
   EXPECT_EQ(ailments({.free_bytes = 2e9, .sync_s = 0.01, .clock_ahead_s = 4, .certificate_left_s = 2e6}), "");
   EXPECT_EQ(ailments({.free_bytes = 500 << 20}), "disk: node 3 has 500 MiB free");
   EXPECT_EQ(ailments({.is_disk_full = true, .free_bytes = 5 << 20}), "disk! node 3 has 5 MiB free");

@@ -1,3 +1,4 @@
+// Tests InterruptHandler. Each case sends signals to its own process, so it runs as a death test.
 #include "parley/interruption.h"
 
 #include <gtest/gtest.h>
@@ -13,8 +14,9 @@
 namespace parley::cli {
 namespace {
 
-// It came between an answer and the printing of it, which may wait for a reader for ever.
-TEST(InterruptionDeathTest, ASignalEndsAlsoWhatBeginsAfterIt) {
+// The signal arrives after a response but before the response is printed. Printing can block for ever, so the
+// signal must still terminate the process.
+TEST(InterruptHandlerDeathTest, EnablingTerminationActsOnEarlierSignal) {
   const auto begin_after_a_signal = [] {
     Interruption interruption;
     ::kill(::getpid(), SIGTERM);
@@ -26,8 +28,8 @@ TEST(InterruptionDeathTest, ASignalEndsAlsoWhatBeginsAfterIt) {
   EXPECT_EXIT(begin_after_a_signal(), ::testing::KilledBySignal(SIGTERM), "");
 }
 
-// People press Ctrl-C twice, and a terminal that is closed sends SIGHUP after it.
-TEST(InterruptionDeathTest, WhereThereIsSomethingToClearUpFurtherSignalsOnlyAsk) {
+// Users often press Ctrl-C twice, and closing the terminal afterwards sends SIGHUP.
+TEST(InterruptHandlerDeathTest, SecondSignalDoesNotTerminateDuringCleanup) {
   const auto take_two = [] {
     const Interruption::Signal first = [] {
       const Interruption interruption({.again_ends = false});
@@ -35,13 +37,13 @@ TEST(InterruptionDeathTest, WhereThereIsSomethingToClearUpFurtherSignalsOnlyAsk)
       const bool is_asked = testing::wait_until([&] { return interruption.stop_token().stop_requested(); });
       ::kill(::getpid(), SIGHUP);
       return is_asked ? interruption.signal() : nullptr;
-    }();  // whose end takes what has come
+    }();  // The handler's destructor consumes pending signals.
     std::_Exit(first && first->load() == SIGINT ? 7 : 1);
   };
   EXPECT_EXIT(take_two(), ::testing::ExitedWithCode(7), "");
 }
 
-TEST(InterruptionDeathTest, TheRestOfABurstDoesNotStopWhatFollows) {
+TEST(InterruptHandlerDeathTest, IgnoresSignalsRightAfterConstruction) {
   const auto begin_after_a_burst = [] {
     const Signals held;
     ::kill(::getpid(), SIGINT);

@@ -1,4 +1,4 @@
-// Whether what the program printed is JSON. Owned by: nobody. Any thread.
+// Checks whether the CLI's output is valid JSON.
 #pragma once
 
 #include <google/protobuf/struct.pb.h>
@@ -12,7 +12,7 @@
 
 namespace parley::testing {
 
-// One object, on one line, and nothing around it.
+// Returns true if `text` is exactly one JSON object on one line. Trailing newlines are ignored.
 [[nodiscard]] inline bool is_json_object(std::string_view text) {
   while (text.ends_with('\n')) {
     text.remove_suffix(1);
@@ -22,7 +22,7 @@ namespace parley::testing {
          google::protobuf::util::JsonStringToMessage(std::string(text), &object).ok();
 }
 
-// One object a line; none at all is none of them.
+// Returns true if `text` has at least one line and every line is a JSON object.
 [[nodiscard]] inline bool are_json_objects(std::string_view text) {
   const auto lines = lines_of(text);
   return !lines.empty() && std::ranges::all_of(lines, is_json_object);

@@ -1,4 +1,5 @@
-// `parley open`: which page it chooses, without a login too, and what it opens.
+// Tests `parley open`: which node's web app it chooses, with or without a login, and when it starts a
+// browser. It also tests two explanations of why the CLI cannot connect.
 #include <arpa/inet.h>
 #include <fmt/format.h>
 #include <gmock/gmock.h>
@@ -30,7 +31,7 @@ constexpr const char* kAlive =
     "HTTP/1.1 503 Service Unavailable\r\n\r\n{\"ready\":false,\"reasons\":[\"no leader\"]}";
 constexpr const char* kStranger = "HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\nOK";
 
-// Says one thing to whoever connects.
+// A loopback server that sends the same fixed response on every connection.
 class Page {
  public:
   explicit Page(std::string answer) : answer_(std::move(answer)) {
@@ -64,7 +65,7 @@ class Page {
         continue;
       }
       const int client = ::accept4(listener_, nullptr, nullptr, SOCK_CLOEXEC);
-      // gRPC connects, and says nothing while nobody waits for it.
+      // Wait only briefly for a request, because an idle gRPC client connects without sending anything.
       pollfd said{.fd = client, .events = POLLIN, .revents = 0};
       ::poll(&said, 1, 100);
       std::array<char, 1000> buffer{};
@@ -81,7 +82,7 @@ class Page {
 
 class Open : public ::testing::Test {
  protected:
-  // With an xdg-open that only notes what it was asked for.
+  // Puts a fake xdg-open on the PATH, which only writes its argument to a file. Also sets DISPLAY.
   void put_browser_on_the_path(const std::string& display) {
     std::ofstream(folder_.path() / "xdg-open")
         << "#!/bin/sh\necho \"$1\" > " << opened_file().string() << "\n";
@@ -100,7 +101,7 @@ class Open : public ::testing::Test {
   CliRunner cli_{"127.0.0.1:1"};
 };
 
-TEST_F(Open, WhoIsReadyGoesBeforeWhoIsOnlyAliveAndStrangersArePassedOver) {
+TEST_F(Open, PrefersReadyNodeAndSkipsOtherHttpServers) {
   const Page stranger(kStranger);
   const Page alive(kAlive);
   const Page ready(kReady);
@@ -117,7 +118,7 @@ TEST_F(Open, WhoIsReadyGoesBeforeWhoIsOnlyAliveAndStrangersArePassedOver) {
   EXPECT_THAT(result.err, AllOf(HasSubstr("no node serves its page at " + dead), HasSubstr("--http")));
 }
 
-TEST_F(Open, WithASessionTheClusterSaysWhereThePagesAre) {
+TEST_F(Open, UsesAddressesFromClusterStatusWhenLoggedIn) {
   const Page ready(kReady);
   Script script;
   script.log_in = [](grpc::ServerContext&, const v1::LogInRequest&, v1::LogInResponse& response) {
@@ -142,16 +143,16 @@ TEST_F(Open, WithASessionTheClusterSaysWhereThePagesAre) {
   EXPECT_EQ(result.out, fmt::format("{{\"url\":\"{}\"}}\n", ready.url())) << result.err;
 }
 
-TEST_F(Open, APageBehindAProxyHasAUrl) {
+TEST_F(Open, AcceptsUrlWithPathOrHttps) {
   const Page ready(kReady);
   const std::string under_a_path = ready.url() + "chat/";
   EXPECT_EQ(cli_.run({"open", "--print", "--http", under_a_path}).out, under_a_path + "\n");
-  const std::string over_tls =
-      "https://" + ready.address() + "/";  // which is not asked: it answers a connection
+  // An HTTPS address gets no request. It only has to accept the connection.
+  const std::string over_tls = "https://" + ready.address() + "/";
   EXPECT_EQ(cli_.run({"open", "--print", "--http", "https://127.0.0.1:1," + over_tls}).out, over_tls + "\n");
 }
 
-TEST_F(Open, ABrowserIsOpenedWhereThereIsADisplay) {
+TEST_F(Open, OpensBrowserIfThereIsADisplay) {
   const Page ready(kReady);
   put_browser_on_the_path(":7");
   EXPECT_EQ(cli_.run({"open", "--print", "--http", ready.address()}).exit_code, 0);
@@ -162,7 +163,7 @@ TEST_F(Open, ABrowserIsOpenedWhereThereIsADisplay) {
   EXPECT_TRUE(wait_until([&] { return opened() == ready.url(); })) << opened();
 }
 
-TEST_F(Open, WithoutADisplayItSaysSo) {
+TEST_F(Open, ReportsMissingDisplay) {
   const Page ready(kReady);
   put_browser_on_the_path("");
   const auto result = cli_.run({"open", "--http", ready.address()});
@@ -172,8 +173,8 @@ TEST_F(Open, WithoutADisplayItSaysSo) {
   EXPECT_EQ(opened(), "");
 }
 
-// Of a command that needs a client port.
-TEST(PagePort, GivenForTheClientPortItIsNamed) {
+// The address of the web app is given to a command that needs the client port.
+TEST(ConnectionDiagnosis, ExplainsWebPortGivenAsClientPort) {
   const Page page(kReady);
   const auto result = CliRunner(page.address()).run({"login", "ann", "--password-stdin"}, "correct horse\n");
   EXPECT_EQ(result.exit_code, 3);
@@ -181,8 +182,8 @@ TEST(PagePort, GivenForTheClientPortItIsNamed) {
                             " serves the page; clients use another port (default 7700)\n");
 }
 
-TEST(HostName, ThatNobodyKnowsIsNamed) {
-  // No resolver sends a question with an empty label.
+TEST(ConnectionDiagnosis, ReportsUnresolvableHostName) {
+  // The empty label makes the resolver fail without sending a DNS query.
   const auto result = CliRunner("no..host:7700").run({"login", "ann", "--password-stdin"}, "correct horse\n");
   EXPECT_EQ(result.exit_code, 3);
   EXPECT_EQ(result.err, "parley: unavailable: the host name no..host cannot be resolved\n");

@@ -1,3 +1,4 @@
+// Tests ProfileStore: file permissions, reserving space before saving, and the errors for invalid files.
 #include "parley/profile.h"
 
 #include <gmock/gmock.h>
@@ -36,7 +37,7 @@ class ProfileTest : public ::testing::Test {
     }
     return names;
   }
-  // In the room that `largest` needs.
+  // Reserves space for `largest`, and then saves `profile` in that space.
   [[nodiscard]] static std::expected<void, std::string> keep(const ProfileStore& store,
                                                              const Profile& largest, const Profile& profile) {
     auto room = store.make_room(largest);
@@ -45,7 +46,7 @@ class ProfileTest : public ::testing::Test {
   std::filesystem::path root_;
 };
 
-TEST_F(ProfileTest, KeepsASessionWhereOnlyItsOwnerReads) {
+TEST_F(ProfileTest, SavesProfileWithOwnerOnlyPermissions) {
   ::umask(0);
   const ProfileStore store(root_ / "config" / "parley", "work");
   EXPECT_EQ(store.load(), Profile{});
@@ -58,8 +59,8 @@ TEST_F(ProfileTest, KeepsASessionWhereOnlyItsOwnerReads) {
   EXPECT_THAT(files_in(root_ / "config" / "parley"), ElementsAre("work.toml")) << "nothing is left beside it";
 }
 
-// The room is taken for more than is kept, and what was in it is no part of the profile.
-TEST_F(ProfileTest, WhatIsKeptFillsTheRoomOrLess) {
+// The padding of a larger reservation must not remain in the saved file.
+TEST_F(ProfileTest, SavedProfileMayBeSmallerThanReservation) {
   const ProfileStore store(root_, "p");
   const Profile largest{.servers = {"a:1", "b:2"}, .account = "ann", .token = std::string(256, 'x')};
   for (const Profile& profile : {Profile{.account = "ann", .token = "t"}, largest, Profile{}}) {
@@ -72,7 +73,7 @@ TEST_F(ProfileTest, WhatIsKeptFillsTheRoomOrLess) {
   EXPECT_EQ(std::filesystem::file_size(root_ / "p.toml"), size_bytes);
 }
 
-TEST_F(ProfileTest, RoomIsTakenAtOnceAndGivenBack) {
+TEST_F(ProfileTest, ReservationAllocatesSpaceAndReleasesItIfUnused) {
   const ProfileStore store(root_, "p");
   const Profile before{.account = "ann", .token = "t"};
   ASSERT_TRUE(keep(store, before, before).has_value());
@@ -88,7 +89,7 @@ TEST_F(ProfileTest, RoomIsTakenAtOnceAndGivenBack) {
   EXPECT_EQ(store.load(), before);
 }
 
-TEST_F(ProfileTest, WhereItCannotTakeTheOldOnesPlaceNothingIsLeft) {
+TEST_F(ProfileTest, FailedRenameLeavesNoTemporaryFile) {
   const ProfileStore store(root_, "p");
   {
     auto room = store.make_room({});
@@ -101,7 +102,7 @@ TEST_F(ProfileTest, WhereItCannotTakeTheOldOnesPlaceNothingIsLeft) {
   EXPECT_THAT(files_in(root_), ElementsAre("p.toml"));
 }
 
-TEST_F(ProfileTest, AFileThatWasOpenToOthersIsClosed) {
+TEST_F(ProfileTest, SavingTightensPermissionsOfExistingFile) {
   std::filesystem::create_directories(root_ / "parley");
   std::ofstream(root_ / "parley" / "default.toml") << "token = 'x'\n";
   ::chmod((root_ / "parley" / "default.toml").c_str(), 0644);
@@ -111,7 +112,7 @@ TEST_F(ProfileTest, AFileThatWasOpenToOthersIsClosed) {
   EXPECT_EQ(mode(root_ / "parley" / "default.toml"), 0600U);
 }
 
-TEST_F(ProfileTest, ADamagedFileIsNamedWithItsLine) {
+TEST_F(ProfileTest, SyntaxErrorNamesFileAndLine) {
   std::filesystem::create_directories(root_);
   std::ofstream(root_ / "p.toml") << "token = 'x'\nservers = [\n";
   const auto profile = ProfileStore(root_, "p").load();
@@ -119,7 +120,7 @@ TEST_F(ProfileTest, ADamagedFileIsNamedWithItsLine) {
   EXPECT_THAT(profile.error(), HasSubstr("p.toml: line "));
 }
 
-TEST_F(ProfileTest, WhatIsNoProfileSaysWhy) {
+TEST_F(ProfileTest, InvalidProfileErrorStatesTheCause) {
   const ProfileStore store(root_, "p");
   for (const auto& [text, why] : std::vector<std::pair<std::string, std::string>>{
            {"token = 5", "line 2: token must be a text"},

@@ -1,4 +1,5 @@
-// ScriptedPerson: ann, who has a session at one scripted server and runs the program. Owned by: a test.
+// LoggedInUser starts a ScriptedServer and logs the CLI in to it as the account "ann". A test can then run
+// commands as that user.
 #pragma once
 
 #include <gtest/gtest.h>
@@ -15,7 +16,7 @@ namespace parley::testing {
 
 inline constexpr const char* kScriptedToken = "token-of-ann";
 
-// `script`, where whoever knows the password logs in.
+// Returns `script` with a LogIn handler that accepts any name with the password "correct horse".
 [[nodiscard]] inline Script with_log_in(Script script) {
   script.log_in = [](grpc::ServerContext&, const v1::LogInRequest& request, v1::LogInResponse& response) {
     if (request.password() != "correct horse") {

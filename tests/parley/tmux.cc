@@ -31,7 +31,7 @@ std::string next_socket() {
 }  // namespace
 
 Tmux::Tmux(const std::string& command, int columns, int rows) : socket_(next_socket()) {
-  // The pane stays when its program ends, so that its last words can be read.
+  // remain-on-exit keeps the pane after its program exits, so that the test can read the final output.
   [[maybe_unused]] const std::string out =
       tmux(fmt::format("-f /dev/null new-session -d -x {} -y {} {} \\; set-option -g remain-on-exit on",
                        columns, rows, quoted(command)));
@@ -58,7 +58,7 @@ void Tmux::type(const std::string& text) const {
 void Tmux::press(const std::string& key) const { [[maybe_unused]] auto out = tmux("send-keys " + key); }
 void Tmux::resize(int columns, int rows) const {
   [[maybe_unused]] auto out = tmux(fmt::format("resize-window -x {} -y {}", columns, rows));
-  // The program is told a moment later.
+  // tmux resizes the pane's tty asynchronously, so wait until the tty has the new size.
   std::string terminal = tmux("display-message -p '#{pane_tty}'");
   terminal.erase(terminal.find_last_not_of('\n') + 1);
   const int file = ::open(terminal.c_str(), O_RDONLY | O_NOCTTY | O_CLOEXEC);

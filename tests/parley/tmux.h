@@ -1,5 +1,5 @@
-// Tmux: a terminal that a test types into and reads. Its server is its own: no other session is touched.
-// Owned by: a test.
+// Tmux provides a real terminal that a test can type into and read. Each instance starts its own tmux server,
+// so it does not affect other tmux sessions.
 #pragma once
 
 #include <functional>
@@ -15,14 +15,14 @@ class Tmux {
   Tmux(const Tmux&) = delete;
   Tmux& operator=(const Tmux&) = delete;
 
-  void type(const std::string& text) const;  // as typed, without Enter
-  void press(const std::string& key) const;  // tmux's name of it: Enter, Left, C-c
+  void type(const std::string& text) const;  // Types `text` literally, without Enter.
+  void press(const std::string& key) const;  // Takes a tmux key name, such as Enter, Left or C-c.
   void resize(int columns, int rows) const;
-  [[nodiscard]] std::string screen() const;      // its lines, without blanks at their ends
-  [[nodiscard]] std::string transcript() const;  // with those that have left it
-  [[nodiscard]] std::string last_line() const;   // the last that is not empty
-  [[nodiscard]] int rows_above() const;          // that have left the screen
-  // Waits until the screen is as `wanted` says; false after a minute.
+  [[nodiscard]] std::string screen() const;      // The visible lines, without trailing spaces.
+  [[nodiscard]] std::string transcript() const;  // The scrollback followed by the visible lines.
+  [[nodiscard]] std::string last_line() const;   // The last visible line that is not empty.
+  [[nodiscard]] int rows_above() const;          // The number of rows in the scrollback.
+  // Waits until `wanted` returns true for the screen's contents. Returns false after a minute.
   [[nodiscard]] bool wait_until(const std::function<bool(const std::string& screen)>& wanted) const;
   [[nodiscard]] bool wait_for(const std::string& text) const;
 

@@ -1,3 +1,4 @@
+// Tests how the input line of `parley chat` is laid out over the rows of a terminal.
 #include "parley/typed_line.h"
 
 #include <gtest/gtest.h>
@@ -18,19 +19,19 @@ class TypedLineTest : public ::testing::Test {
   }
 };
 
-TEST_F(TypedLineTest, ARowEndsWhereTheTerminalEndsIt) {
+TEST_F(TypedLineTest, WrapsWhereTheTerminalWraps) {
   expect("", 0, false);
   expect("1234567", 0, false);
   expect("12345678", 0, true);
   expect("123456789", 1, false);
-  expect("1234567\u4e16", 1, false);  // no half of it fits
+  expect("1234567\u4e16", 1, false);  // A double-width character does not fit in one column.
   expect("e\u0301e\u0301e\u0301e\u0301e\u0301e\u0301e\u0301", 0, false);
   expect("\U0001f469\u200d\U0001f680\U0001f469\u200d\U0001f680\U0001f469\u200d\U0001f680 ", 0, false);
   expect("1\n2", 1, false);
   expect("1\t9", 0, false);
 }
 
-TEST_F(TypedLineTest, OfManyRowsSomeCanBeShown) {
+TEST_F(TypedLineTest, ReturnsTextOfRowRange) {
   const TypedLine line = lay_out_line("> ", "1234567890abcd\nlast", 10);
   EXPECT_EQ(line.rows_from(0, 0), "> 12345678");
   EXPECT_EQ(line.rows_from(0, 1), "> 1234567890abcd");
@@ -38,7 +39,7 @@ TEST_F(TypedLineTest, OfManyRowsSomeCanBeShown) {
   EXPECT_EQ(line.rows_from(2, 9), "last");
 }
 
-TEST_F(TypedLineTest, WhatATerminalObeysIsShown) {
+TEST_F(TypedLineTest, ShowsControlCharactersInCaretNotation) {
   EXPECT_EQ(lay_out_line("", "a\tb\x1b[2J\x7f", 80).shown, "a       b^[[2J^?");
   EXPECT_EQ(lay_out_line("\1\x1b[6 q\2> ", "x", 80).shown, "\x1b[6 q> x");
   EXPECT_EQ(lay_out_line("", "1\n2", 80).shown, "1\r\n2");
