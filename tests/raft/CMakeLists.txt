@@ -11,7 +11,7 @@ parley_test(raft_stewardship_test SOURCES stewardship_test.cc stewarded_cluster.
 
 parley_test(raft_random_lives_test SOURCES random_lives_test.cc script_world.cc DEPENDS parley_raft fmt::fmt)
 
-# The example of src/raft/README.md.
+# Builds and runs the example program that src/raft/README.md describes.
 add_executable(raft_example_test ${parley_root}/src/raft/example/counter.cc)
 target_link_libraries(raft_example_test PRIVATE parley_raft fmt::fmt)
 parley_register_test(raft_example_test COMMAND raft_example_test)

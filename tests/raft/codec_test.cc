@@ -1,3 +1,4 @@
+// Tests the binary encoding of configurations and bootstrap records.
 #include "raft/codec.h"
 
 #include <gtest/gtest.h>
@@ -28,15 +29,15 @@ Founding founding() {
   return value;
 }
 
-TEST(Codec, brings_back_what_was_encoded) {
+TEST(Codec, RoundTripsConfigurationAndBootstrapRecord) {
   EXPECT_EQ(decode_configuration(encode(Configuration{})), Configuration{});
   EXPECT_EQ(decode_configuration(encode(joint_configuration())), joint_configuration());
   EXPECT_EQ(decode_founding(encode(founding())), founding());
   EXPECT_EQ(decode_founding(encode(Founding{})), Founding{});
 }
 
-// The layout is on disks: this is what docs/log-format.md says, byte by byte.
-TEST(Codec, layout_does_not_change) {
+// This layout is stored on disk, so it must match docs/log-format.md byte for byte.
+TEST(Codec, LayoutIsStable) {
   const Configuration configuration{.voters = {member(2, 3)}, .learners = {member(5, 0x0102)}};
   const std::string expected(
       "\x01\x00"
@@ -47,7 +48,7 @@ TEST(Codec, layout_does_not_change) {
   EXPECT_EQ(encode(configuration), expected);
 }
 
-TEST(Codec, layout_of_removed_members_does_not_change) {
+TEST(Codec, LayoutOfRemovedMembersIsStable) {
   const Configuration configuration{.voters = {member(2, 3)}, .removed = {member(2, 1)}};
   const std::string expected(
       "\x01\x02"
@@ -59,7 +60,7 @@ TEST(Codec, layout_of_removed_members_does_not_change) {
   EXPECT_EQ(encode(configuration), expected);
 }
 
-TEST(Codec, refuses_every_shorter_and_longer_form) {
+TEST(Codec, RejectsTruncatedAndExtendedInput) {
   const std::string configuration = encode(joint_configuration());
   for (std::size_t size = 0; size < configuration.size(); ++size) {
     EXPECT_FALSE(decode_configuration(configuration.substr(0, size))) << size;
@@ -72,15 +73,15 @@ TEST(Codec, refuses_every_shorter_and_longer_form) {
   EXPECT_FALSE(decode_founding(whole + '\0'));
 }
 
-TEST(Codec, refuses_lists_that_are_unsorted_or_name_nobody) {
+TEST(Codec, RejectsUnsortedListsAndZeroIds) {
   EXPECT_FALSE(decode_configuration(encode(Configuration{.voters = {member(2, 1), member(1, 1)}})));
   EXPECT_FALSE(decode_configuration(encode(Configuration{.voters = {member(1, 1), member(1, 2)}})));
   EXPECT_FALSE(decode_configuration(encode(Configuration{.learners = {member(0, 1)}})));
   EXPECT_FALSE(decode_configuration(encode(Configuration{.next_learners = {member(1, 0)}})));
 }
 
-// Whatever foreign bytes decode to has exactly one form.
-TEST(Codec, mutated_bytes_are_refused_or_are_the_form_of_what_they_say) {
+// The encoding is canonical: any bytes that decode successfully must encode back to the same bytes.
+TEST(Codec, MutatedBytesAreRejectedOrEncodeBackUnchanged) {
   std::mt19937_64 random(20261120);
   const std::string whole = encode(founding());
   int decoded = 0;

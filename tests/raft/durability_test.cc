@@ -1,3 +1,4 @@
+// Tests Durability, which holds back messages until the storage batch that they depend on is stored.
 #include "raft/durability.h"
 
 #include <gtest/gtest.h>
@@ -16,7 +17,7 @@ Message ack(std::uint32_t to, std::uint64_t match, std::uint64_t term = 1) {
           .body = AppendResponse{.match_index = Index(match)}};
 }
 
-TEST(Durability, a_message_waits_for_its_batch) {
+TEST(Durability, HoldsMessageUntilItsBatchIsStored) {
   Durability durability;
   durability.hold(ack(1, 5), true);
   EXPECT_TRUE(durability.release().empty());
@@ -27,13 +28,13 @@ TEST(Durability, a_message_waits_for_its_batch) {
   EXPECT_TRUE(durability.release().empty());
 }
 
-TEST(Durability, nothing_to_store_is_stored) {
+TEST(Durability, ReleasesMessageImmediatelyIfNothingIsPending) {
   Durability durability;
   durability.hold(ack(1, 0), false);
   EXPECT_EQ(durability.release().size(), 1U);
 }
 
-TEST(Durability, a_later_batch_reports_those_before_it) {
+TEST(Durability, FinishingBatchAlsoFinishesEarlierBatches) {
   Durability durability;
   static_cast<void>(durability.start_batch(Index(5)));
   static_cast<void>(durability.start_batch(Index(7)));
@@ -42,7 +43,7 @@ TEST(Durability, a_later_batch_reports_those_before_it) {
   EXPECT_EQ(durability.finished_batch(), 2U);
 }
 
-TEST(Durability, an_override_lowers_what_earlier_batches_count_for) {
+TEST(Durability, TruncationLowersStoredIndexOfEarlierBatches) {
   Durability durability;
   static_cast<void>(durability.start_batch(Index(5)));
   durability.truncate_from(Index(4));
@@ -51,7 +52,7 @@ TEST(Durability, an_override_lowers_what_earlier_batches_count_for) {
   EXPECT_EQ(durability.finish_batch(2), Index(4));
 }
 
-TEST(Durability, answers_that_wait_for_the_same_batch_are_one) {
+TEST(Durability, MergesAcknowledgementsThatWaitForSameBatch) {
   Durability durability;
   static_cast<void>(durability.start_batch(Index(9)));
   durability.hold(ack(1, 5), false);
@@ -60,7 +61,7 @@ TEST(Durability, answers_that_wait_for_the_same_batch_are_one) {
   EXPECT_EQ(durability.release(), std::vector{ack(1, 7)});
 }
 
-TEST(Durability, answers_to_others_of_other_terms_or_less_far_are_not) {
+TEST(Durability, DoesNotMergeAcknowledgementsWithOtherPeerOrTermOrLowerIndex) {
   Durability durability;
   static_cast<void>(durability.start_batch(Index(9)));
   durability.hold(ack(1, 7), false);
@@ -71,7 +72,7 @@ TEST(Durability, answers_to_others_of_other_terms_or_less_far_are_not) {
   EXPECT_EQ(durability.release().size(), 4U);
 }
 
-TEST(Durability, a_new_term_drops_what_waits) {
+TEST(Durability, NewTermDropsHeldMessages) {
   Durability durability;
   durability.hold(ack(1, 5), true);
   durability.drop_held();
@@ -80,7 +81,7 @@ TEST(Durability, a_new_term_drops_what_waits) {
   EXPECT_TRUE(durability.release().empty());
 }
 
-TEST(DurabilityDeathTest, a_batch_that_was_never_given_out_is_not_stored) {
+TEST(DurabilityDeathTest, FinishingUnknownBatchAborts) {
   Durability durability;
   EXPECT_DEATH(static_cast<void>(durability.finish_batch(1)), "only a batch that was given out");
 }

@@ -1,7 +1,8 @@
-# src/raft is a library of its own: it builds with nothing beside it but src/base, and its golden scripts and its
-# example run. Usage: cmake -DROOT=... -DFOLDER=... -DCOMPILER=... -P library_test.cmake
+# Checks that src/raft works as a standalone library. The script builds a copy that has no other layer than
+# src/base, and runs the golden scripts and the example.
+# Usage: cmake -DROOT=... -DFOLDER=... -DCOMPILER=... -P library_test.cmake
 #
-# The copy keeps the times of the files, so that only what changed is built again.
+# Copying preserves modification times, so only changed files are rebuilt.
 file(REMOVE_RECURSE ${FOLDER}/copy)
 file(COPY ${ROOT}/cmake DESTINATION ${FOLDER}/copy)
 file(COPY ${ROOT}/src/base ${ROOT}/src/raft DESTINATION ${FOLDER}/copy/src)

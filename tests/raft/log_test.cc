@@ -1,3 +1,4 @@
+// Tests the core's in-memory view of the log: terms, truncation, the entry cache, compaction and snapshots.
 #include "raft/log.h"
 
 #include <gtest/gtest.h>
@@ -22,7 +23,7 @@ void store_all(Log& log) {
   log.mark_stored(log.last());
 }
 
-TEST(Log, knows_the_term_of_every_entry) {
+TEST(Log, ReturnsTermOfEveryEntry) {
   const Log log = log_of({1, 1, 3, 3, 4});
   EXPECT_EQ(log.term_at(Index(0)), Term(0));
   EXPECT_EQ(log.term_at(Index(2)), Term(1));
@@ -32,7 +33,7 @@ TEST(Log, knows_the_term_of_every_entry) {
   EXPECT_EQ(log.last_term(), Term(4));
 }
 
-TEST(Log, compares_by_term_before_length) {
+TEST(Log, UpToDateCheckComparesTermBeforeLength) {
   const Log log = log_of({1, 2, 2});
   EXPECT_TRUE(log.is_up_to_date(Index(3), Term(2)));
   EXPECT_TRUE(log.is_up_to_date(Index(1), Term(3)));
@@ -40,7 +41,7 @@ TEST(Log, compares_by_term_before_length) {
   EXPECT_FALSE(log.is_up_to_date(Index(9), Term(1)));
 }
 
-TEST(Log, finds_where_another_log_may_agree) {
+TEST(Log, FindsLastIndexWithTermAtMost) {
   const Log log = log_of({1, 1, 2, 2, 5, 5});
   EXPECT_EQ(log.last_with_term_at_most(Index(6), Term(5)), Index(6));
   EXPECT_EQ(log.last_with_term_at_most(Index(6), Term(4)), Index(4));
@@ -49,7 +50,7 @@ TEST(Log, finds_where_another_log_may_agree) {
   EXPECT_EQ(log.last_with_term_at_most(Index(3), Term(0)), Index(0));
 }
 
-TEST(Log, hands_each_entry_to_the_disk_once) {
+TEST(Log, HandsEachEntryToDiskOnce) {
   Log log = log_of({1, 1});
   EXPECT_EQ(log.hand_over().size(), 2U);
   EXPECT_TRUE(log.hand_over().empty());
@@ -62,7 +63,7 @@ TEST(Log, hands_each_entry_to_the_disk_once) {
   EXPECT_EQ(log.stored(), Index(2));
 }
 
-TEST(Log, an_overridden_suffix_is_neither_stored_nor_handed) {
+TEST(Log, TruncationResetsStoredAndHandedIndex) {
   Log log = log_of({1, 1, 1, 1});
   store_all(log);
   log.truncate_from(Index(3));
@@ -74,7 +75,7 @@ TEST(Log, an_overridden_suffix_is_neither_stored_nor_handed) {
   EXPECT_EQ(log.term_at(Index(4)), std::nullopt);
 }
 
-TEST(Log, trims_only_what_is_stored_and_done_with) {
+TEST(Log, EvictsOnlyStoredAndAppliedEntriesFromCache) {
   Log log = log_of({1, 1, 1, 1});
   log.trim_cache(Index(4), 0);
   EXPECT_NE(log.cached(Index(1)), nullptr) << "not stored yet";
@@ -87,7 +88,7 @@ TEST(Log, trims_only_what_is_stored_and_done_with) {
   EXPECT_EQ(log.term_at(Index(1)), Term(1)) << "terms stay";
 }
 
-TEST(Log, slices_by_count_and_size) {
+TEST(Log, SliceRespectsCountAndSizeLimits) {
   Log log({});
   for (std::uint64_t i = 1; i <= 5; ++i) log.append(entry(i, 1, std::string(1000, 'x')));
   EXPECT_EQ(log.slice(Index(2), Index(5), 2, 1'000'000).size(), 2U);
@@ -97,7 +98,7 @@ TEST(Log, slices_by_count_and_size) {
   EXPECT_TRUE(log.slice(Index(6), Index(5), 9, 1'000'000).empty());
 }
 
-TEST(Log, compacts_inside_and_at_the_end_of_a_term) {
+TEST(Log, CompactsInsideAndAtEndOfTerm) {
   for (const std::uint64_t at : {1U, 2U, 3U, 4U}) {
     Log log = log_of({1, 1, 2, 2});
     store_all(log);
@@ -112,8 +113,8 @@ TEST(Log, compacts_inside_and_at_the_end_of_a_term) {
   }
 }
 
-// Field bug: an install keeps a conflicting suffix (hashicorp/raft#697).
-TEST(Log, install_keeps_a_suffix_only_where_the_log_agrees) {
+// Guards against a bug seen elsewhere, in which an install keeps a conflicting suffix (hashicorp/raft#697).
+TEST(Log, InstallKeepsSuffixOnlyIfLogMatchesSnapshot) {
   Log agrees = log_of({1, 1, 2, 2});
   store_all(agrees);
   EXPECT_TRUE(agrees.install({.index = Index(3), .term = Term(2)}));
@@ -127,7 +128,7 @@ TEST(Log, install_keeps_a_suffix_only_where_the_log_agrees) {
   EXPECT_EQ(conflicts.term_at(Index(4)), std::nullopt);
 }
 
-TEST(Log, install_ahead_of_what_the_disk_was_given) {
+TEST(Log, InstallSkipsUnwrittenEntriesThatSnapshotCovers) {
   Log log = log_of({1, 1, 2, 2});
   EXPECT_TRUE(log.install({.index = Index(3), .term = Term(2)}));
   EXPECT_EQ(log.stored(), Index(3));
@@ -136,8 +137,8 @@ TEST(Log, install_ahead_of_what_the_disk_was_given) {
   EXPECT_EQ(handed.front().index, Index(4));
 }
 
-// Against the plainest model: a vector of terms.
-RC_GTEST_PROP(LogProperty, is_a_vector_of_terms, ()) {
+// Compares the log with the simplest possible model, a vector of terms, under random appends and truncations.
+RC_GTEST_PROP(LogProperty, BehavesLikeVectorOfTerms, ()) {
   Log log({});
   std::vector<Term> model{Term(0)};
   Term newest(1);

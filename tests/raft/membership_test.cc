@@ -1,3 +1,4 @@
+// Tests the rules for changing a configuration, and how Membership tracks the configurations in the log.
 #include "raft/membership.h"
 
 #include <gtest/gtest.h>
@@ -15,7 +16,7 @@ Configuration target(std::initializer_list<std::uint32_t> voters,
   return {.voters = members(voters), .learners = members(learners), .leaves_joint_by_itself = by_itself};
 }
 
-TEST(Membership, one_voter_at_a_time_needs_no_joint_configuration) {
+TEST(Membership, ChangingOneVoterNeedsNoJointConfiguration) {
   const auto next = next_configuration({.voters = members({1, 2, 3})}, target({1, 2, 3, 4}, {}, true));
   ASSERT_TRUE(next);
   EXPECT_FALSE(is_joint(*next));
@@ -23,7 +24,7 @@ TEST(Membership, one_voter_at_a_time_needs_no_joint_configuration) {
   EXPECT_EQ(next->voters, members({1, 2, 3, 4}));
 }
 
-TEST(Membership, two_voters_need_one) {
+TEST(Membership, ChangingTwoVotersNeedsJointConfiguration) {
   const Configuration current{.voters = members({1, 2, 3})};
   const auto joint = next_configuration(current, target({1, 2, 4}, {3}, true));
   ASSERT_TRUE(joint);
@@ -35,7 +36,7 @@ TEST(Membership, two_voters_need_one) {
   EXPECT_EQ(leave_joint(*joint), (Configuration{.voters = members({1, 2, 4}), .learners = members({3})}));
 }
 
-TEST(Membership, another_life_of_a_node_is_another_member) {
+TEST(Membership, NewIncarnationIsDifferentMember) {
   const Configuration current{.voters = members({1, 2, 3})};
   Configuration next = target({1, 2}, {}, true);
   next.voters.push_back(member(3, 77));
@@ -49,7 +50,7 @@ TEST(Membership, another_life_of_a_node_is_another_member) {
   EXPECT_FALSE(is_member(leave_joint(*joint), member(3)));
 }
 
-TEST(Membership, the_way_out_of_a_joint_configuration_is_the_only_way) {
+TEST(Membership, JointConfigurationCanOnlyBeLeftForItsTarget) {
   const auto joint = next_configuration({.voters = members({1})}, target({1, 2}, {}, false));
   ASSERT_TRUE(joint);
   ASSERT_TRUE(is_joint(*joint)) << "not by itself: joint even for one voter";
@@ -60,7 +61,7 @@ TEST(Membership, the_way_out_of_a_joint_configuration_is_the_only_way) {
   EXPECT_EQ(*out, Configuration{.voters = members({1, 2})});
 }
 
-TEST(Membership, refuses_what_is_no_configuration) {
+TEST(Membership, RejectsInvalidConfigurations) {
   const Configuration current{.voters = members({1, 2, 3})};
   EXPECT_FALSE(next_configuration(current, target({}, {}, true)));
   EXPECT_FALSE(next_configuration(current, target({2, 1}, {}, true)));
@@ -72,7 +73,7 @@ TEST(Membership, refuses_what_is_no_configuration) {
   EXPECT_FALSE(next_configuration(current, joint));
 }
 
-TEST(Membership, the_newest_in_the_log_counts) {
+TEST(Membership, NewestConfigurationInLogIsCurrent) {
   Membership membership({}, {});
   EXPECT_TRUE(membership.current().voters.empty());
   membership.append(Index(1), {.voters = members({1})});
@@ -84,7 +85,7 @@ TEST(Membership, the_newest_in_the_log_counts) {
   EXPECT_EQ(membership.current().voters, members({1}));
 }
 
-TEST(Membership, who_comes_and_goes_above_the_commit_index_may_still_vote) {
+TEST(Membership, VoterMayVoteUntilItsRemovalIsCommitted) {
   Membership membership({}, {});
   membership.append(Index(1), {.voters = members({2})});
   membership.append(Index(5), {.voters = members({1, 2})});
@@ -95,7 +96,7 @@ TEST(Membership, who_comes_and_goes_above_the_commit_index_may_still_vote) {
   EXPECT_FALSE(membership.may_vote(member(3), Index(3)));
 }
 
-TEST(Membership, compaction_keeps_the_configuration_as_of_it) {
+TEST(Membership, CompactionKeepsConfigurationAtCompactionPoint) {
   Membership membership({}, {});
   membership.append(Index(1), {.voters = members({1})});
   membership.append(Index(5), {.voters = members({1, 2})});
@@ -107,7 +108,7 @@ TEST(Membership, compaction_keeps_the_configuration_as_of_it) {
   EXPECT_EQ(membership.current_index(Index(3)), Index(3));
 }
 
-TEST(Membership, who_was_removed_is_remembered_through_a_joint_configuration) {
+TEST(Membership, RemovedMembersSurviveJointConfiguration) {
   const Configuration current{.voters = members({1, 2, 3}), .removed = {member(9)}};
   Configuration next = target({1}, {}, true);
   next.removed = current.removed;
@@ -121,7 +122,7 @@ TEST(Membership, who_was_removed_is_remembered_through_a_joint_configuration) {
   EXPECT_EQ(next.removed, removed) << "once";
 }
 
-TEST(Membership, the_last_removed_members_are_remembered) {
+TEST(Membership, KeepsOnlyMostRecentlyRemovedMembers) {
   Configuration current{.voters = members({1})};
   for (std::uint32_t id = 2; id <= 2 * kMaxRemoved; ++id) {
     current.learners = {member(id)};

@@ -1,3 +1,4 @@
+// Tests Progress, the leader's replication state for one peer: probing, pipelining and snapshots.
 #include "raft/progress.h"
 
 #include <gtest/gtest.h>
@@ -15,7 +16,7 @@ Progress replicating(std::uint64_t match) {
   return progress;
 }
 
-TEST(Progress, a_probe_waits_for_its_answer) {
+TEST(Progress, ProbeWaitsForResponse) {
   Progress progress{.member = testing::member(2), .next = Index(5)};
   EXPECT_TRUE(progress.may_send(kFlow));
   progress.sent(Index(6), 10);
@@ -26,7 +27,7 @@ TEST(Progress, a_probe_waits_for_its_answer) {
   EXPECT_TRUE(progress.may_send(kFlow));
 }
 
-TEST(Progress, replication_runs_ahead_until_the_window_is_full) {
+TEST(Progress, PipelinesAppendsUntilWindowIsFull) {
   Progress progress = replicating(4);
   progress.sent(Index(5), 10);
   progress.sent(Index(7), 10);
@@ -39,7 +40,7 @@ TEST(Progress, replication_runs_ahead_until_the_window_is_full) {
   EXPECT_EQ(progress.window.count(), 2U);
 }
 
-TEST(Progress, the_window_counts_bytes) {
+TEST(Progress, WindowLimitsBytes) {
   Progress progress = replicating(4);
   progress.sent(Index(5), 1000);
   EXPECT_FALSE(progress.may_send(kFlow));
@@ -48,7 +49,7 @@ TEST(Progress, the_window_counts_bytes) {
   EXPECT_EQ(progress.window.size_bytes(), 0U);
 }
 
-TEST(Progress, acknowledgements_only_go_forward) {
+TEST(Progress, MatchIndexNeverDecreases) {
   Progress progress = replicating(4);
   progress.sent(Index(9), 10);
   EXPECT_TRUE(progress.acknowledge(Index(9)));
@@ -57,7 +58,7 @@ TEST(Progress, acknowledgements_only_go_forward) {
   EXPECT_EQ(progress.next, Index(10));
 }
 
-TEST(Progress, old_rejections_are_ignored) {
+TEST(Progress, IgnoresStaleRejections) {
   Progress progress = replicating(4);
   progress.sent(Index(9), 10);
   EXPECT_FALSE(progress.reject(Index(4), Index(1)));
@@ -67,7 +68,7 @@ TEST(Progress, old_rejections_are_ignored) {
   EXPECT_FALSE(progress.reject(Index(7), Index(1))) << "not the probe under way";
 }
 
-TEST(Progress, an_unanswered_append_is_asked_about_after_a_heartbeat) {
+TEST(Progress, HeartbeatResponseTriggersEmptyAppendIfOlderAppendIsUnacknowledged) {
   Progress progress = replicating(4);
   progress.heartbeat_leaves(1);
   progress.heartbeat_answered(1);
@@ -88,7 +89,7 @@ TEST(Progress, an_unanswered_append_is_asked_about_after_a_heartbeat) {
   EXPECT_TRUE(progress.wants_empty_append) << "although another has left since";
 }
 
-TEST(Progress, snapshot_sends_nothing_but_offers) {
+TEST(Progress, SnapshotStateSendsOnlyOffers) {
   Progress progress = replicating(4);
   progress.sent(Index(5), 10);
   progress.become_snapshot(Index(1));

@@ -1,3 +1,4 @@
+// Tests the quorum arithmetic for simple and joint configurations.
 #include "raft/quorum.h"
 
 #include <gtest/gtest.h>
@@ -27,7 +28,7 @@ struct Golden {
   std::uint64_t expected;
 };
 
-TEST(Quorum, value_of_a_majority) {
+TEST(Quorum, ValueIsHighestReachedByMajority) {
   const std::vector<Golden> table = {
       {{.voters = members({1})}, {{1, 12}}, 12},
       {{.voters = members({1})}, {}, 0},
@@ -37,13 +38,13 @@ TEST(Quorum, value_of_a_majority) {
       {{.voters = members({1, 2, 3})}, {{1, 12}, {2, 5}, {3, 6}}, 6},
       {{.voters = members({1, 2, 3, 4})}, {{1, 9}, {2, 8}, {3, 7}, {4, 6}}, 7},
       {{.voters = members({1, 2, 3, 4, 5})}, {{1, 101}, {2, 101}, {3, 103}, {4, 103}, {5, 104}}, 103},
-      // Learners count for nothing.
+      // Learners do not count.
       {{.voters = members({1, 2, 3}), .learners = members({4, 5})}, {{1, 9}, {4, 9}, {5, 9}}, 0},
   };
   for (const Golden& golden : table) EXPECT_EQ(value(golden.configuration, golden.reached), golden.expected);
 }
 
-TEST(Quorum, value_of_both_halves) {
+TEST(Quorum, JointValueNeedsBothMajorities) {
   const Configuration joint{.voters = members({1, 2, 3}), .outgoing_voters = members({3, 4, 5})};
   EXPECT_EQ(value(joint, {{1, 9}, {2, 9}, {3, 9}}), 0U) << "the outgoing half has no majority";
   EXPECT_EQ(value(joint, {{1, 9}, {2, 9}, {3, 9}, {4, 4}}), 4U);
@@ -53,7 +54,7 @@ TEST(Quorum, value_of_both_halves) {
   EXPECT_EQ(value(same, {{1, 5}, {2, 6}, {3, 7}}), 6U);
 }
 
-TEST(Quorum, votes) {
+TEST(Quorum, TalliesVotes) {
   EXPECT_EQ(majority_vote({.voters = 3, .granted = 1, .refused = 0}), VoteResult::pending);
   EXPECT_EQ(majority_vote({.voters = 3, .granted = 2, .refused = 1}), VoteResult::won);
   EXPECT_EQ(majority_vote({.voters = 3, .granted = 1, .refused = 2}), VoteResult::lost);
@@ -66,8 +67,8 @@ TEST(Quorum, votes) {
   EXPECT_EQ(both(VoteResult::won, VoteResult::won), VoteResult::won);
 }
 
-// What "a majority has reached v" means, said another way: count.
-RC_GTEST_PROP(QuorumProperty, is_the_largest_value_that_a_majority_has, ()) {
+// Checks majority_value() against its definition, by counting the voters that have reached the value.
+RC_GTEST_PROP(QuorumProperty, ValueIsLargestThatMajorityHasReached, ()) {
   const auto reached = *rc::gen::nonEmpty(
       rc::gen::container<std::vector<std::uint64_t>>(rc::gen::inRange<std::uint64_t>(0, 20)));
   auto sorted = reached;
@@ -80,7 +81,7 @@ RC_GTEST_PROP(QuorumProperty, is_the_largest_value_that_a_majority_has, ()) {
   RC_ASSERT(have(found + 1) * 2 <= reached.size());
 }
 
-// Sets of the nodes 1 to 7, as bits.
+// Converts a bit mask to a set of the nodes 1 to 7.
 std::vector<Member> set_of(std::uint32_t bits) {
   std::vector<Member> made;
   for (std::uint32_t id = 1; id <= 7; ++id) {
@@ -95,9 +96,9 @@ bool is_quorum(const Configuration& configuration, std::uint32_t bits) {
          }) == 1;
 }
 
-// Two quorums of one configuration, or of a configuration and the joint one that follows or leads it, share a
-// voter: what the one has decided the other has heard of.
-RC_GTEST_PROP(QuorumProperty, any_two_quorums_meet, ()) {
+// Any two quorums share a voter, whether they belong to the same configuration, or to a joint configuration
+// and the configuration before or after it. So neither quorum can miss a decision of the other.
+RC_GTEST_PROP(QuorumProperty, AnyTwoQuorumsIntersect, ()) {
   const auto set = [] { return *rc::gen::inRange<std::uint32_t>(1, 128); };
   const Configuration old{.voters = set_of(set())};
   const Configuration joint{.voters = set_of(set()), .outgoing_voters = old.voters};

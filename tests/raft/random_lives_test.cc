@@ -1,8 +1,8 @@
-// Random lives: the commands of the golden scripts in random order, with crashes, lost, doubled and reordered
-// messages, slow disks, partitions, changes of membership, compaction and snapshots. All invariants are
-// checked after every command (ScriptWorld); at the end everything heals, and the cluster must be live with
-// all logs equal. The simulation in tests/sim goes further; this one stays below the core's own roof and is
-// quick.
+// Runs the commands of the golden scripts in random order. This produces crashes, slow disks, partitions,
+// membership changes, compactions, snapshots, and lost, duplicated and reordered messages. ScriptedCluster
+// checks all invariants after every command. At the end all faults are healed, and the cluster must commit a
+// new entry on every voter. The simulator in tests/sim covers more, but this test is fast and needs only
+// src/raft.
 #include <fmt/format.h>
 #include <gtest/gtest.h>
 
@@ -18,9 +18,9 @@
 namespace parley::raft::testing {
 namespace {
 
-// Some of everything that may be called at any time, and what the core says to it.
+// Makes a seeded sequence of calls that are valid in any state, and returns the core's outputs.
 std::vector<Output> feed(Core& core, std::uint64_t seed) {
-  constexpr std::uint64_t kFirstReadId = 1'000'000'000;  // beyond those of the life
+  constexpr std::uint64_t kFirstReadId = 1'000'000'000;  // Above all read ids that RandomRun uses.
   Random random(seed);
   std::vector<Output> said;
   for (std::uint64_t i = 0; i < 20; ++i) {
@@ -39,8 +39,9 @@ std::vector<Output> feed(Core& core, std::uint64_t seed) {
   return said;
 }
 
-// A core is a value: copies that hear the same are and say the same, one that hears something else differs,
-// and what they were copied from stays as it is.
+// Checks that Core behaves as a value. Copies that get the same inputs stay equal and produce the same
+// outputs, a copy that gets another input differs, and the original is unaffected. Returns a description of
+// the first violation, or "".
 std::string not_a_value(const Core& core, std::uint64_t seed) {
   const Core before = core;  // NOLINT(performance-unnecessary-copy-initialization): the copy is the test
   const std::uint64_t hash_before = core.hash();
@@ -62,16 +63,17 @@ std::string not_a_value(const Core& core, std::uint64_t seed) {
   return "";
 }
 
+// One seeded run of a cluster under random commands.
 class Life {
  public:
-  // Every fourth life is a wild one, the others have two, four or eight times fewer faults.
+  // Every fourth seed has the full rate of faults. The other seeds have a half, a quarter or an eighth of it.
   Life(std::uint64_t seed, int nodes) : random_(seed), calm_(1U << (seed % 4)) {
     std::string voters;
     for (int i = 1; i <= nodes; ++i) {
       names_.push_back(std::to_string(i));
       voters += (i > 1 ? "," : "") + names_.back();
     }
-    // Small limits, so that windows fill, caches lose entries and the state machine falls behind.
+    // Use small limits, so that windows fill up, caches evict entries and the state machine falls behind.
     run("cluster voters=" + voters +
         " election=6 heartbeat=2 cached=3 max_cached_bytes=300 max_inflight_appends=3 max_append_entries=3 "
         "max_uncommitted_bytes=2000 max_unapplied_bytes=300");
@@ -85,7 +87,8 @@ class Life {
     }
   }
 
-  // No more faults: some leader must come, commit a last entry, and everybody must have it.
+  // Ends all faults and gives the cluster time to elect a leader. Then proposes and replicates the entry
+  // "last".
   void heal() {
     run("heal");
     for (const std::string& name : names_) {
@@ -109,7 +112,8 @@ class Life {
     }
   }
 
-  // Every voter of the leader's configuration has applied the same, and the last entry is among it.
+  // Returns "" if the leader has applied the entry "last" and all its voters have applied the same entries.
+  // Otherwise describes the difference.
   [[nodiscard]] std::string unequal() const {
     const ScriptNode* leader = nullptr;
     for (const auto& [name, node] : world_.nodes()) {
@@ -145,7 +149,7 @@ class Life {
     }
   }
 
-  // Leaders change often: some forget theirs, and one of them campaigns.
+  // Provokes a change of leader: most nodes forget their leader, and a random node campaigns.
   void revolt() {
     for (const std::string& name : names_) {
       if (world_.nodes().at(name).core && random_.below(4) != 0) run("forget-leader " + name);
@@ -251,7 +255,7 @@ std::map<std::string, int> live_and_die(std::uint64_t first_seed, std::uint64_t 
   return done;
 }
 
-// What never happened was not tested.
+// Checks that each kind of event occurred at least once, because otherwise the runs did not test it.
 void expect_happened(const std::map<std::string, int>& done, const std::vector<std::string>& what) {
   for (const std::string& name : what) {
     const int times = done.contains(name) ? done.at(name) : 0;
@@ -260,24 +264,24 @@ void expect_happened(const std::map<std::string, int>& done, const std::vector<s
   }
 }
 
-// PARLEY_LIVES=N: N times as many lives.
+// Multiplies the number of runs by the environment variable PARLEY_LIVES, if it is set.
 std::uint64_t lives(std::uint64_t count) {
   const char* factor = std::getenv("PARLEY_LIVES");  // NOLINT(concurrency-mt-unsafe): one thread
   return factor == nullptr ? count : count * std::stoull(factor);
 }
 
-TEST(RandomLives, three_nodes) {
+TEST(RandomRuns, ThreeNodes) {
   const auto done = live_and_die(1, lives(60), 3, 1500);
   expect_happened(done, kMustHappen);
   expect_happened(done, {"(installed)", "(reconfigured)"});
 }
-TEST(RandomLives, five_nodes) {
+TEST(RandomRuns, FiveNodes) {
   const auto done = live_and_die(1'000'000, lives(30), 5, 2000);
   expect_happened(done, kMustHappen);
   expect_happened(done, {"(installed)", "(reconfigured)"});
 }
-// Both are needed for everything: no snapshot is ever needed.
-TEST(RandomLives, two_nodes) { expect_happened(live_and_die(2'000'000, lives(20), 2, 1000), kMustHappen); }
+// With two nodes, every commit needs both, so neither node ever needs a snapshot.
+TEST(RandomRuns, TwoNodes) { expect_happened(live_and_die(2'000'000, lives(20), 2, 1000), kMustHappen); }
 
 }  // namespace
 }  // namespace parley::raft::testing

@@ -1,3 +1,4 @@
+// Tests how a leader and a follower batch linearizable reads (ReadIndex).
 #include "raft/read_index.h"
 
 #include <gtest/gtest.h>
@@ -9,7 +10,7 @@ namespace {
 
 using testing::member;
 
-TEST(LeaderReads, many_reads_share_one_round) {
+TEST(LeaderReads, ManyReadsShareOneRound) {
   LeaderReads reads;
   for (std::uint64_t id = 1; id <= 1000; ++id) reads.add_local(id);
   reads.add_remote({.from = member(2), .read_id = 7});
@@ -23,7 +24,7 @@ TEST(LeaderReads, many_reads_share_one_round) {
   EXPECT_EQ(reads.pending(), 0U);
 }
 
-TEST(LeaderReads, a_read_is_not_confirmed_by_a_round_that_began_before_it) {
+TEST(LeaderReads, ReadIsNotConfirmedByEarlierRound) {
   LeaderReads reads;
   reads.add_local(1);
   reads.start_round(1, Index(5));
@@ -35,7 +36,7 @@ TEST(LeaderReads, a_read_is_not_confirmed_by_a_round_that_began_before_it) {
   EXPECT_TRUE(reads.wants_round());
 }
 
-TEST(LeaderReads, a_later_round_confirms_the_lost_one) {
+TEST(LeaderReads, LaterRoundConfirmsLostRound) {
   LeaderReads reads;
   reads.add_local(1);
   reads.start_round(1, Index(5));
@@ -48,7 +49,7 @@ TEST(LeaderReads, a_later_round_confirms_the_lost_one) {
   EXPECT_EQ(confirmed[1].index, Index(6));
 }
 
-TEST(LeaderReads, a_repeated_request_is_one_read) {
+TEST(LeaderReads, RepeatedRequestCountsOnce) {
   LeaderReads reads;
   reads.add_remote({.from = member(2), .read_id = 7});
   reads.add_remote({.from = member(2), .read_id = 7});
@@ -60,7 +61,7 @@ TEST(LeaderReads, a_repeated_request_is_one_read) {
   EXPECT_EQ(reads.pending(), 0U);
 }
 
-TEST(FollowerReads, one_request_at_a_time) {
+TEST(FollowerReads, SendsOneRequestAtATime) {
   FollowerReads reads;
   reads.add(1);
   reads.add(2);

@@ -1,5 +1,5 @@
-// Golden scripts: testdata/*.txt, each a scenario of commands with the exact answers (commands:
-// script_world.cc).
+// Runs the golden scripts in testdata/*.txt. Each script is a scenario of commands with their exact expected
+// output. script_world.cc documents the commands. A block of a script looks like this:
 //
 //   # a comment
 //   propose 1 hello
@@ -8,8 +8,8 @@
 //   n1 output:
 //     ...
 //
-// A blank line ends the answer. PARLEY_REWRITE=1 writes the answers anew: read the difference before you
-// believe it.
+// A blank line ends the expected output. Set PARLEY_REWRITE=1 to regenerate the expected output, and review
+// the diff before you commit it.
 #include <gtest/gtest.h>
 
 #include <algorithm>
@@ -43,7 +43,7 @@ std::vector<std::string> lines_of(const std::filesystem::path& path) {
   return lines;
 }
 
-// The script with the answers that it gives now.
+// Runs the script and returns its text, with each expected output replaced by the actual output.
 std::string play(const std::vector<std::string>& lines) {
   ScriptWorld world;
   std::string played;
@@ -77,10 +77,10 @@ std::string joined(const std::vector<std::string>& lines) {
 
 class Script : public ::testing::TestWithParam<std::string> {};
 
-TEST_P(Script, answers_exactly) {
+TEST_P(Script, MatchesExpectedOutput) {
   const std::filesystem::path path = testdata() / (GetParam() + ".txt");
   const std::vector<std::string> lines = lines_of(path);
-  // A last blank line is not seen by getline; playing must end the last answer as the file does.
+  // replay() ends every line with a newline, as joined() does, so the two texts can be compared directly.
   const std::string played = play(lines);
   EXPECT_EQ(played.find("BROKEN"), std::string::npos) << played;
   if (std::getenv("PARLEY_REWRITE") != nullptr) {  // NOLINT(concurrency-mt-unsafe): one thread

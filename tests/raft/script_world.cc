@@ -1,3 +1,8 @@
+// Implements the commands of the golden scripts. The comment above a handler gives the command's syntax.
+//
+// Every command accepts quiet=1, which suppresses its output except for failed invariant checks. Commands
+// that take a list of nodes default to all running nodes where that makes sense. In the output, "3/2" means
+// index 3 and term 2, "t2" is a message's term, and "#3" is the number of a storage batch.
 #include "script_world.h"
 
 #include <fmt/format.h>
@@ -16,7 +21,7 @@
 namespace parley::raft::testing {
 namespace {
 
-// "3" or "3@2": id and incarnation (1 where it is not said).
+// Parses "3" or "3@2" as a node id and an incarnation. The incarnation defaults to 1.
 Member parse_member(const std::string& word) {
   const std::size_t at = word.find('@');
   return {.id = NodeId(static_cast<std::uint32_t>(std::stoul(word.substr(0, at)))),
@@ -202,9 +207,10 @@ std::vector<std::string> ScriptWorld::names(const Command& command) const {
   return all;
 }
 
-// ---- making worlds ----
+// ---- Commands that create, crash and restart nodes ----
 
-// cluster voters=1,2,3 [learners=4] [election=N heartbeat=N max_...=N cached=N]: founded, entry 1 everywhere.
+// `cluster voters=1,2,3 [learners=4] [election=N heartbeat=N max_...=N cached=N] [empty=1]` creates the
+// nodes. Each has already stored and applied entry 1, unless `empty` is given.
 std::string ScriptWorld::cluster(const Command& command) {
   defaults_.timing.election_timeout_ticks = static_cast<std::uint32_t>(command.number("election", 5));
   defaults_.timing.heartbeat_ticks = static_cast<std::uint32_t>(command.number("heartbeat", 1));
@@ -234,7 +240,7 @@ std::string ScriptWorld::cluster(const Command& command) {
   return "";
 }
 
-// add-node 4: a process with an empty folder.
+// `add-node 4` starts a node with an empty log. It does not change the configuration.
 std::string ScriptWorld::add_node(const Command& command) {
   for (const std::string& name : command.words) {
     ScriptNode& made = nodes_[name];
@@ -245,7 +251,8 @@ std::string ScriptWorld::add_node(const Command& command) {
   return "";
 }
 
-// set-log 1 terms=1,1,2 [term=3]: the log on disk after entry 1, one command per term; then a restart.
+// `set-log 1 terms=1,1,2 [term=3]` stores one entry for each listed term after entry 1, sets the current
+// term, and restarts the node.
 std::string ScriptWorld::set_log(const Command& command) {
   ScriptNode& changed = node(command.words.at(0));
   StorageBatch batch{.hard_state = HardState{}};
@@ -272,15 +279,15 @@ void ScriptWorld::start(ScriptNode& started, std::uint64_t seed) const {
   started.core.emplace(started.config, started.disk.recover(cached_entries_), started.applied_index);
 }
 
-// The oldest batch reaches the disk.
+// Completes the write of the oldest pending batch, without notifying the core.
 void ScriptWorld::store(ScriptNode& node) {
   node.disk.store(node.writes.front());
   if (node.writes.front().installed) node.applied_before_install.reset();
   node.writes.pop_front();
 }
 
-// crash 1 [stored=N]: what was not stored is gone, and so is what the process knew. The first N batches had
-// reached the disk without anybody having heard of it.
+// `crash 1 [stored=N]` destroys the core and discards its pending batches. The first N of them still reach
+// the disk, although the core never learns of that.
 std::string ScriptWorld::crash(const Command& command) {
   for (const std::string& name : command.words) {
     ScriptNode& crashing = node(name);
@@ -298,7 +305,8 @@ std::string ScriptWorld::crash(const Command& command) {
   return "";
 }
 
-// restart 1 [lose=N]: from its disk; the state machine, which commits lazily, has lost the last N entries.
+// `restart 1 [lose=N]` starts a new core from the node's disk. The state machine commits lazily, so it can
+// lose its last N applied entries.
 std::string ScriptWorld::restart(const Command& command) {
   for (const std::string& name : command.words) {
     ScriptNode& started = node(name);
@@ -312,8 +320,9 @@ std::string ScriptWorld::restart(const Command& command) {
   return "";
 }
 
-// ---- calls of a core ----
+// ---- Commands that call a core ----
 
+// Handles the commands that map directly to one method of Core, such as `campaign 1` and `transfer 1 to=2`.
 std::string ScriptWorld::call(const Command& command) {
   Core& called = core(command.words.at(0));
   if (command.name == "campaign") called.campaign();
@@ -339,7 +348,7 @@ std::string ScriptWorld::call(const Command& command) {
   return "";
 }
 
-// propose 1 text [count=N size=N]
+// `propose 1 text [count=N size=N]` proposes `count` entries, each padded to `size` bytes.
 std::string ScriptWorld::propose(const Command& command) {
   const std::string name = command.words.size() > 1 ? command.words.at(1) : "x";
   std::string answer;
@@ -358,7 +367,7 @@ std::string ScriptWorld::propose_configuration(const Command& command) {
   return index ? "" : fmt::format("refused, {}: {}\n", describe(index.error().error), index.error().why);
 }
 
-// tick 1 [times=N]
+// `tick 1 [times=N]` advances the clocks of the given nodes.
 std::string ScriptWorld::tick(const Command& command) {
   for (const std::string& name : names(command)) {
     for (std::uint64_t i = 0; i < command.number("times", 1); ++i) core(name).tick();
@@ -366,9 +375,9 @@ std::string ScriptWorld::tick(const Command& command) {
   return "";
 }
 
-// compact 1 [index=N] [waits=true] [disk=later]: the state machine's state is synced up to there (to what it
-// has applied). It may wait for snapshots under way; the disk may let go of the entries only with the next
-// one.
+// `compact 1 [index=N] [waits=true] [disk=later]` compacts the log up to `index`, by default the applied
+// index. With `waits`, it keeps the entries that a follower needs after a snapshot in progress. With `disk`,
+// only the core is notified, and the disk keeps the entries until the next compaction.
 std::string ScriptWorld::compact(const Command& command) {
   ScriptNode& compacting = node(command.words.at(0));
   Index index(command.number("index", compacting.applied_index.value()));
@@ -384,8 +393,8 @@ std::string ScriptWorld::compact(const Command& command) {
   return "";
 }
 
-// install 2 [as_of=N]: the snapshot that was wanted, from the node that offered it, has come in whole. It may
-// be of a later point than the one that was offered.
+// `install 2 [as_of=N]` completes the transfer of the snapshot that the node requested. With `as_of`, the
+// snapshot is at index N, which may be later than the offered index.
 std::string ScriptWorld::install(const Command& command) {
   ScriptNode& installing = node(command.words.at(0));
   if (!installing.snapshot) return "nothing was offered\n";
@@ -410,7 +419,8 @@ std::string ScriptWorld::install(const Command& command) {
   return "";
 }
 
-// fetch 1 [hold=true|false]: answers what the core wants read from disk.
+// `fetch 1 [hold=true|false]` completes the core's pending reads from disk. While `hold` is true, `stabilize`
+// does not complete them.
 std::string ScriptWorld::fetch(const Command& command) {
   ScriptNode& reading = node(command.words.at(0));
   if (command.has("hold")) reading.holds_fetches = command.text("hold", "") == "true";
@@ -420,7 +430,7 @@ std::string ScriptWorld::fetch(const Command& command) {
   return "";
 }
 
-// ---- moving things ----
+// ---- Commands that drive the disks, the state machines and the network ----
 
 std::string ScriptWorld::take_messages(ScriptNode& from, Output& output) {
   std::string answer;
@@ -433,6 +443,7 @@ std::string ScriptWorld::take_messages(ScriptNode& from, Output& output) {
   return answer;
 }
 
+// Takes and prints the core's output. Queues its batch, messages and fetches, and applies committed entries.
 std::string ScriptWorld::take_output(ScriptNode& from) {
   Output output = from.core->take_output();
   if (output.empty()) return "";
@@ -481,7 +492,7 @@ std::string ScriptWorld::output(const Command& command) {
   return answer.empty() ? "nothing\n" : answer;
 }
 
-// persist 1 [count=N]: the disk finishes N batches (all), one after another.
+// `persist 1 [count=N]` completes the first N pending batches in order, by default all of them.
 std::string ScriptWorld::persist(const Command& command) {
   std::string answer;
   for (const std::string& name : names(command)) {
@@ -496,13 +507,14 @@ std::string ScriptWorld::persist(const Command& command) {
   return answer;
 }
 
-// report-persisted 1 number=N: the same news again, or late.
+// `report-persisted 1 number=N` only calls Core::persisted(), to simulate a repeated or late notification.
 std::string ScriptWorld::report_persisted(const Command& command) {
   core(command.words.at(0)).persisted(command.number("number", 0));
   return "";
 }
 
-// apply 1 [hold=true|false] [up_to=N]: when the state machine says what it has applied.
+// `apply 1 [hold=true|false] [up_to=N]` controls the applied index that is reported to the core. While `hold`
+// is true, only `up_to` advances it.
 std::string ScriptWorld::apply(const Command& command) {
   ScriptNode& applying = node(command.words.at(0));
   if (command.has("hold")) applying.holds_apply = command.text("hold", "") == "true";
@@ -524,7 +536,8 @@ bool ScriptWorld::matches(const Message& message, const Command& command) const 
   return true;
 }
 
-// deliver [from=] [to=] [kind=] [count=N]: hands messages over, in order.
+// `deliver [from=] [to=] [kind=] [count=N]` delivers the matching messages in order. `kind` matches any word
+// of a message's description. `drop` takes the same options.
 std::string ScriptWorld::deliver(const Command& command) {
   std::string answer;
   std::uint64_t left = command.number("count", network_.size());
@@ -555,7 +568,7 @@ std::string ScriptWorld::drop(const Command& command) {
   return answer;
 }
 
-// reorder [from=] [to=] [kind=]: the messages that match come in the reverse order.
+// `reorder [from=] [to=] [kind=]` reverses the order of the matching messages.
 std::string ScriptWorld::reorder(const Command& command) {
   std::vector<std::size_t> places;
   for (std::size_t i = 0; i < network_.size(); ++i) {
@@ -567,7 +580,7 @@ std::string ScriptWorld::reorder(const Command& command) {
   return fmt::format("{} reversed\n", places.size());
 }
 
-// duplicate [from=] [to=] [kind=]: every message that matches comes once more, later.
+// `duplicate [from=] [to=] [kind=]` adds a copy of each matching message to the end of the queue.
 std::string ScriptWorld::duplicate(const Command& command) {
   std::vector<Message> copies;
   std::ranges::copy_if(network_, std::back_inserter(copies),
@@ -576,7 +589,7 @@ std::string ScriptWorld::duplicate(const Command& command) {
   return fmt::format("{} doubled\n", copies.size());
 }
 
-// isolate 1: what it sends and what is sent to it is lost. heal: no more.
+// `isolate 1` drops all messages to and from the node, including queued messages. `heal` ends all isolation.
 std::string ScriptWorld::isolate(const Command& command) {
   if (command.name == "heal") isolated_.clear();
   for (const std::string& name : command.words) {
@@ -588,8 +601,9 @@ std::string ScriptWorld::isolate(const Command& command) {
   return "";
 }
 
-// stabilize [nodes...] [until=leader]: outputs, disks and deliveries between these nodes, until nothing
-// moves, or one of them that did not lead does, before its first word.
+// `stabilize [nodes...] [until=leader]` takes outputs, completes disk operations and delivers messages for
+// the given nodes until nothing is left to do. With `until`, it stops as soon as one more of these nodes is a
+// leader, before that leader's first output is taken.
 std::string ScriptWorld::stabilize(const Command& command) {
   std::string answer;
   const std::vector<std::string> among = names(command);
@@ -631,7 +645,7 @@ std::string ScriptWorld::stabilize(const Command& command) {
   return answer + "BROKEN: it never comes to rest\n";
 }
 
-// ---- looking ----
+// ---- Commands that print state ----
 
 std::string ScriptWorld::show(const Command& command) {
   std::string answer;
@@ -667,9 +681,10 @@ std::string ScriptWorld::show(const Command& command) {
   return answer;
 }
 
-// ---- what must hold ----
+// ---- Invariants ----
 
-// Log matching (Raft thesis 3.5): where two logs agree in a term, they agree before it.
+// Checks log matching (Raft thesis 3.5): if two logs have the same term at an index, they also agree at all
+// earlier indexes.
 void ScriptWorld::check_pair(const Core& one, const Core& other, std::string& broken) const {
   bool agreed = false;
   for (Index at = std::min(one.last_index(), other.last_index()); !at.is_none(); at = before(at)) {

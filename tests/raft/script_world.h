@@ -1,6 +1,7 @@
-// ScriptWorld: a few cores, each with a disk that is written when the script says so, and a network that
-// holds every message until it is delivered. After each command all invariants are checked: those of each
-// core, and those between them. Owned by: a script test. One thread.
+// ScriptedCluster runs several Raft cores under the control of text commands. Each core has a simulated disk
+// that writes only on command, and the simulated network holds every message until a command delivers it.
+// After each command, the invariants of each core and of the whole cluster are checked. script_world.cc
+// documents the commands. Not thread-safe.
 #pragma once
 
 #include <cstddef>
@@ -17,7 +18,7 @@
 
 namespace parley::raft::testing {
 
-// One line of a script: `name positional... key=value...`.
+// One parsed line of a script, in the form `name positional... key=value...`.
 struct Command {
   std::string name;
   std::vector<std::string> words;
@@ -29,12 +30,13 @@ struct Command {
   [[nodiscard]] std::uint64_t number(const std::string& key, std::uint64_t otherwise) const;
 };
 
-// What a node's log on disk holds: what was stored, and nothing else.
+// A node's simulated log on disk. It holds only the batches whose write has completed.
 class ScriptDisk {
  public:
   void store(const StorageBatch& batch);
   void compact(const CompactionPoint& point);
-  // At most `cached_entries` of the newest entries come along; the rest is fetched.
+  // Returns the log as recovery would. At most the newest `cached_entries` entries are included, and the core
+  // must fetch older entries.
   [[nodiscard]] RecoveredLog recover(std::size_t cached_entries) const;
   [[nodiscard]] std::vector<Entry> read(Index first, std::size_t max_size_bytes) const;
   [[nodiscard]] const std::vector<Entry>& entries() const { return entries_; }
@@ -49,11 +51,12 @@ class ScriptDisk {
 struct ScriptNode {
   Config config;
   ScriptDisk disk;
-  std::deque<StorageBatch> writes;  // given to the disk, not stored yet
-  std::optional<Core> core;         // nothing: crashed
-  std::vector<Entry> applied;       // by the state machine; survives a crash
+  std::deque<StorageBatch> writes;  // Batches that were submitted but are not stored yet.
+  std::optional<Core> core;         // Empty while the node is crashed.
+  std::vector<Entry> applied;       // The state machine's contents. They survive a crash.
   Index applied_index;
-  // What the state machine goes back to if the log never records that a snapshot took its place.
+  // The state machine's contents before a snapshot install. A crash restores them if the batch that records
+  // the install was not stored yet.
   std::optional<std::vector<Entry>> applied_before_install;
   std::optional<SnapshotWanted> snapshot;
   std::vector<FetchRequest> fetches;
@@ -63,7 +66,7 @@ struct ScriptNode {
 
 class ScriptWorld {
  public:
-  // The answer to one line of a script. A broken invariant is part of it, in capitals.
+  // Runs one line of a script and returns its output. Each violated invariant adds a line with "BROKEN".
   [[nodiscard]] std::string run(const std::string& line);
 
   [[nodiscard]] const std::map<std::string, ScriptNode>& nodes() const { return nodes_; }
@@ -72,13 +75,13 @@ class ScriptWorld {
   using Handler = std::string (ScriptWorld::*)(const Command&);
   static const std::map<std::string, Handler>& handlers();
 
-  // Making worlds.
+  // Commands that create, crash and restart nodes.
   std::string cluster(const Command& command);
   std::string add_node(const Command& command);
   std::string set_log(const Command& command);
   std::string crash(const Command& command);
   std::string restart(const Command& command);
-  // Calls of a core.
+  // Commands that call a core.
   std::string call(const Command& command);
   std::string propose(const Command& command);
   std::string propose_configuration(const Command& command);
@@ -86,7 +89,7 @@ class ScriptWorld {
   std::string compact(const Command& command);
   std::string install(const Command& command);
   std::string fetch(const Command& command);
-  // Moving things.
+  // Commands that drive the disks, the state machines and the network.
   std::string output(const Command& command);
   std::string persist(const Command& command);
   std::string report_persisted(const Command& command);
@@ -97,7 +100,7 @@ class ScriptWorld {
   std::string duplicate(const Command& command);
   std::string isolate(const Command& command);
   std::string stabilize(const Command& command);
-  // Looking.
+  // Commands that print state.
   std::string show(const Command& command);
 
   ScriptNode& node(const std::string& word);
@@ -117,10 +120,11 @@ class ScriptWorld {
   Config defaults_;
   Founding founding_;
   std::size_t cached_entries_ = 1000;
-  std::map<std::string, Core> before_;  // each core as it was after the last command
-  std::map<Term, Member> leaders_;      // of each term, ever
-  std::map<std::pair<std::string, std::uint64_t>, Index> reads_;  // what was acknowledged when each began
-  std::map<Index, Entry> committed_;                              // ever given out by anybody
+  std::map<std::string, Core> before_;  // A copy of each core after the previous command.
+  std::map<Term, Member> leaders_;      // The leader of every term so far.
+  // For each (node, read id), the highest index that any node had delivered when the read began.
+  std::map<std::pair<std::string, std::uint64_t>, Index> reads_;
+  std::map<Index, Entry> committed_;  // Every entry that any node has delivered as committed.
 };
 
 }  // namespace parley::raft::testing

@@ -56,7 +56,7 @@ void StewardedCluster::tick(int times) {
 void StewardedCluster::move_messages() {
   if (!losses_) {
     run("stabilize");
-    run("drop");  // what was sent to the dead
+    run("drop");  // Discards the messages to crashed nodes.
     return;
   }
   run("output");

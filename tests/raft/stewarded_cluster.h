@@ -1,6 +1,6 @@
-// StewardedCluster: real cores (ScriptWorld) with a steward beside each, whose decisions are carried out as a
-// node does it. Time passes in ticks, in each of which something is written. Logs are compacted as far as
-// they go. Owned by: a test. One thread.
+// PolicyCluster runs real cores in a ScriptedCluster, each with its own MembershipPolicy, and carries out the
+// policy's decisions as a node would. On every tick the leader proposes an entry. Logs are regularly
+// compacted as far as possible. Not thread-safe.
 #pragma once
 
 #include <functional>
@@ -17,48 +17,49 @@ namespace parley::raft::testing {
 
 class StewardedCluster {
  public:
-  // Short enough for tests: an election takes 5 to 10 ticks.
+  // Short limits for tests. For comparison, an election takes 5 to 10 ticks.
   static constexpr StewardshipLimits kLimits{
       .lives_ticks = 10, .settled_ticks = 5, .gone_ticks = 20, .patience_ticks = 30, .forgiven_ticks = 2'000};
 
-  // Nodes 1 to `voters`.
+  // Starts a cluster whose voters are the nodes 1 to `voters`.
   explicit StewardedCluster(int voters);
 
-  // From now on each message takes a tick, and some are lost.
+  // Makes the network lossy: each message takes one tick, and some messages are dropped.
   void lose_messages(std::uint64_t seed) { losses_.emplace(seed); }
   void lose_none() { losses_.reset(); }
 
   void tick(int times = 1);
-  // False: not within 500 ticks.
+  // Ticks until `condition` is true. Returns false if that takes more than 500 ticks.
   [[nodiscard]] bool tick_until(const std::function<bool()>& holds);
 
   void crash(const std::string& name);
   void restart(const std::string& name);
   [[nodiscard]] bool is_down(const std::string& name) const { return !world_.nodes().at(name).core; }
-  // It follows, votes and answers, and never leads.
+  // The node still follows, votes and responds, but never campaigns.
   void forbid_campaign(const std::string& name) { run("may-campaign " + name + " allowed=false"); }
-  // A process without a log, which asks to be taken in with every tick, as long as it is no member.
+  // Starts a node with an empty log. It asks the leader to admit it on every tick until it receives entries.
   void start_empty(const std::string& name);
 
-  // Of the node that leads; it waits for one.
+  // Ticks until there is an established leader, and returns its name.
   [[nodiscard]] std::string leader();
   [[nodiscard]] const Core& core(const std::string& name) const { return *world_.nodes().at(name).core; }
   [[nodiscard]] Stewardship& steward(const std::string& name) { return stewards_.at(name); }
-  // "1 2 3 + 4": voters and learners, where no change is under way; else nothing.
+  // Returns the voters and learners in the form "1 2 3 + 4", or "" while a change is in progress.
   [[nodiscard]] std::string members();
-  // What is written now is committed soon.
+  // Returns true if a new entry is committed within 500 ticks.
   [[nodiscard]] bool works();
 
-  // Without this node a majority of the voters still runs.
+  // Returns true if a majority of the voters would still be running without this node.
   [[nodiscard]] bool can_spare(const std::string& name);
 
-  // What the leader's steward answers; carried out if it says so.
+  // Runs an admin operation on the leader's policy, carries out the resulting decision if any, and returns
+  // the result.
   [[nodiscard]] StewardAnswer ask(const std::function<StewardAnswer(const Stewardship&, const Core&)>& order);
   void carry_out(const std::string& leader, const Decision& decision);
 
   Candidacies candidacies;
-  std::map<std::string, StewardAnswer> answers;  // the last one to each that asks to be taken in
-  int changes = 0;                               // of membership, by decision
+  std::map<std::string, StewardAnswer> answers;  // The latest result of each node's request to join.
+  int changes = 0;                               // The number of membership changes carried out.
   int hand_overs = 0;
 
  private:
@@ -66,7 +67,7 @@ class StewardedCluster {
   void move_messages();
   void ask_to_be_taken_in(const std::string& name);
 
-  static constexpr int kCompactionTicks = 40;  // of one node after the other
+  static constexpr int kCompactionTicks = 40;  // Counts node ticks, so nodes compact at different times.
 
   ScriptWorld world_;
   int ticks_ = 0;

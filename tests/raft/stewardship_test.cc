@@ -1,4 +1,5 @@
-// Stewardship over real cores: clusters grow, shrink, lose nodes for good and get them back.
+// Tests MembershipPolicy with real cores: growing and shrinking a cluster, demoting and promoting failed
+// nodes, admin operations, and the choice of leader.
 #include "raft/stewardship.h"
 
 #include <gtest/gtest.h>
@@ -13,7 +14,7 @@
 namespace parley::raft::testing {
 namespace {
 
-// Enough to catch up and to commit a change of members, and less than a new member waits.
+// Long enough to catch up and commit a membership change, but shorter than a new member waits for promotion.
 constexpr int kTicksToReturn = 5;
 
 StewardAnswer refused(StewardError why, std::vector<NodeId> nodes = {}) {
@@ -46,7 +47,7 @@ class StewardshipTest : public ::testing::Test {
   }
 };
 
-TEST_F(StewardshipTest, three_become_five_and_three_again) {
+TEST_F(StewardshipTest, GrowsFromThreeToFiveAndShrinksBack) {
   StewardedCluster cluster(3);
   cluster.tick(20);
   cluster.start_empty("4");
@@ -62,7 +63,7 @@ TEST_F(StewardshipTest, three_become_five_and_three_again) {
   EXPECT_EQ(cluster.members(), "3 4 5");
 }
 
-TEST_F(StewardshipTest, a_second_node_votes_once_there_is_a_third) {
+TEST_F(StewardshipTest, SecondNodeStaysLearnerUntilThirdJoins) {
   StewardedCluster cluster(1);
   cluster.tick(20);
   cluster.start_empty("2");
@@ -76,7 +77,7 @@ TEST_F(StewardshipTest, a_second_node_votes_once_there_is_a_third) {
   ASSERT_TRUE(becomes(cluster, "1 2 3"));
 }
 
-TEST_F(StewardshipTest, each_is_wiped_and_comes_back) {
+TEST_F(StewardshipTest, EachNodeCanBeWipedAndRejoin) {
   StewardedCluster cluster(3);
   cluster.tick(20);
   const std::vector<std::string> after = {"1@2 2 3", "1@2 2@2 3", "1@2 2@2 3@2"};
@@ -89,7 +90,7 @@ TEST_F(StewardshipTest, each_is_wiped_and_comes_back) {
   }
 }
 
-TEST_F(StewardshipTest, who_comes_with_the_id_of_one_that_lives_is_refused) {
+TEST_F(StewardshipTest, RejectsNewIncarnationWhileOldIsAlive) {
   StewardedCluster cluster(3);
   cluster.tick(30);
   cluster.start_empty("2@9");
@@ -99,7 +100,7 @@ TEST_F(StewardshipTest, who_comes_with_the_id_of_one_that_lives_is_refused) {
   EXPECT_EQ(cluster.changes, 0);
 }
 
-TEST_F(StewardshipTest, five_go_down_to_two_one_after_another_and_come_back) {
+TEST_F(StewardshipTest, FiveNodesSurviveThreeSuccessiveFailuresAndRecover) {
   StewardedCluster cluster(5);
   cluster.tick(20);
   for (int alive = 5; alive > 2; --alive) {
@@ -107,7 +108,7 @@ TEST_F(StewardshipTest, five_go_down_to_two_one_after_another_and_come_back) {
     ASSERT_TRUE(cluster.works()) << alive - 1 << " alive";
     cluster.tick(2 * static_cast<int>(StewardedCluster::kLimits.gone_ticks));
   }
-  // Three voters, of which one is gone; never fewer.
+  // The policy never goes below three voters, so one of the three remaining voters is a crashed node.
   EXPECT_EQ(cluster.core(cluster.leader()).configuration().voters.size(), 3U);
   EXPECT_EQ(cluster.core(cluster.leader()).configuration().learners.size(), 2U);
   for (const std::string name : {"1", "2", "3", "4", "5"}) {
@@ -116,7 +117,7 @@ TEST_F(StewardshipTest, five_go_down_to_two_one_after_another_and_come_back) {
   ASSERT_TRUE(becomes(cluster, "1 2 3 4 5"));
 }
 
-TEST_F(StewardshipTest, one_of_five_that_is_gone_stays_a_voter) {
+TEST_F(StewardshipTest, SingleFailedNodeOfFiveStaysVoter) {
   StewardedCluster cluster(5);
   cluster.tick(20);
   cluster.crash(cluster.leader() == "5" ? "4" : "5");
@@ -125,7 +126,7 @@ TEST_F(StewardshipTest, one_of_five_that_is_gone_stays_a_voter) {
   EXPECT_EQ(cluster.changes, 0);
 }
 
-TEST_F(StewardshipTest, a_voter_that_keeps_returning_is_promoted_at_once_every_time) {
+TEST_F(StewardshipTest, ReturningVoterIsPromotedImmediatelyEveryTime) {
   StewardedCluster cluster(3);
   cluster.tick(20);
   cluster.start_empty("4");
@@ -143,7 +144,7 @@ TEST_F(StewardshipTest, a_voter_that_keeps_returning_is_promoted_at_once_every_t
   EXPECT_EQ(cluster.changes, 2 * 40) << "one demotion and one promotion per absence";
 }
 
-TEST_F(StewardshipTest, five_survive_two_failures_right_after_two_demoted_voters_return) {
+TEST_F(StewardshipTest, FiveNodesSurviveTwoFailuresRightAfterDemotedVotersReturn) {
   for (const bool changes_leader : {false, true}) {
     SCOPED_TRACE(changes_leader ? "another leader promotes them" : "the same leader promotes them");
     StewardedCluster cluster(5);
@@ -167,7 +168,7 @@ TEST_F(StewardshipTest, five_survive_two_failures_right_after_two_demoted_voters
   }
 }
 
-TEST_F(StewardshipTest, a_new_member_must_keep_up_for_a_while_before_it_votes) {
+TEST_F(StewardshipTest, NewMemberMustKeepUpBeforePromotion) {
   StewardedCluster cluster(3);
   cluster.tick(20);
   cluster.start_empty("4");
@@ -177,9 +178,9 @@ TEST_F(StewardshipTest, a_new_member_must_keep_up_for_a_while_before_it_votes) {
   EXPECT_TRUE(becomes(cluster, "1 2 3 4"));
 }
 
-// Machines die, come back, and come back without their logs, one at a time and as long as the voters that
-// there are can spare one. Nobody but the stewards changes anything, and in the end all five vote.
-TEST_F(StewardshipTest, whatever_can_be_spared_may_go) {
+// Nodes crash, restart, or come back with empty logs, one at a time and only while a majority of the voters
+// keeps running. Only the policy changes the membership, and in the end all five nodes must be voters.
+TEST_F(StewardshipTest, RecoversFromRandomCrashesAndWipesThatKeepMajority) {
   for (std::uint64_t seed = 1; seed <= 6; ++seed) {
     SCOPED_TRACE(seed);
     Random random(seed);
@@ -211,7 +212,7 @@ TEST_F(StewardshipTest, whatever_can_be_spared_may_go) {
   }
 }
 
-TEST_F(StewardshipTest, orders_are_refused_with_a_reason) {
+TEST_F(StewardshipTest, RejectsInvalidAdminOperationsWithReason) {
   StewardedCluster cluster(3);
   cluster.tick(20);
   ASSERT_TRUE(cluster.ask(transfer(cluster, 1)).has_value());
@@ -245,7 +246,7 @@ TEST_F(StewardshipTest, orders_are_refused_with_a_reason) {
   EXPECT_EQ(cluster.ask(transfer(cluster, 0)), refused(StewardError::nobody_fit));
 }
 
-TEST_F(StewardshipTest, nine_members_are_enough) {
+TEST_F(StewardshipTest, RejectsTenthMember) {
   StewardedCluster cluster(3);
   cluster.tick(20);
   for (int id = 4; id <= 10; ++id) {
@@ -256,7 +257,7 @@ TEST_F(StewardshipTest, nine_members_are_enough) {
   EXPECT_EQ(cluster.answers.at("10"), refused(StewardError::too_many_members));
 }
 
-TEST_F(StewardshipTest, equals_keep_their_leader) {
+TEST_F(StewardshipTest, EqualPrioritiesCauseNoHandover) {
   StewardedCluster cluster(3);
   cluster.candidacies = {
       {NodeId(1), {.priority = 5}}, {NodeId(2), {.priority = 5}}, {NodeId(3), {.priority = 5}}};
@@ -266,12 +267,12 @@ TEST_F(StewardshipTest, equals_keep_their_leader) {
   EXPECT_EQ(cluster.hand_overs, 0);
 }
 
-TEST_F(StewardshipTest, the_highest_priority_leads_once_it_has_been_well_for_long) {
+TEST_F(StewardshipTest, HighestPriorityRegainsLeadershipWithGrowingDelay) {
   StewardedCluster cluster(3);
   cluster.candidacies = {
       {NodeId(1), {.priority = 1}}, {NodeId(2), {.priority = 2}}, {NodeId(3), {.priority = 3}}};
   ASSERT_TRUE(cluster.tick_until([&] { return cluster.leader() == "3"; }));
-  // Each time that it falls it is waited for longer.
+  // The delay before node 3 leads again doubles with each crash.
   std::vector<int> waits;
   for (int i = 0; i < 3; ++i) {
     cluster.crash("3");
@@ -290,7 +291,7 @@ TEST_F(StewardshipTest, the_highest_priority_leads_once_it_has_been_well_for_lon
   EXPECT_LT(waits[2], 1'000);
 }
 
-TEST_F(StewardshipTest, nobody_ill_is_asked_to_lead) {
+TEST_F(StewardshipTest, NeverHandsOverToIneligibleNode) {
   StewardedCluster cluster(3);
   cluster.tick(20);
   if (cluster.leader() == "1") {
@@ -307,7 +308,7 @@ TEST_F(StewardshipTest, nobody_ill_is_asked_to_lead) {
   EXPECT_TRUE(cluster.tick_until([&] { return cluster.leader() == "1"; }));
 }
 
-TEST_F(StewardshipTest, an_ill_leader_hands_over_to_whoever_is_well) {
+TEST_F(StewardshipTest, IneligibleLeaderHandsOverToEligibleNode) {
   StewardedCluster cluster(3);
   cluster.tick(20);
   const std::string ill = cluster.leader();
@@ -322,8 +323,8 @@ TEST_F(StewardshipTest, an_ill_leader_hands_over_to_whoever_is_well) {
   EXPECT_EQ(cluster.hand_overs, 1);
 }
 
-// It leads on where nobody else has any.
-TEST_F(StewardshipTest, a_leader_without_room_goes_as_soon_as_somebody_has_some) {
+// While no other node has free disk space, the leader keeps leading.
+TEST_F(StewardshipTest, LeaderWithFullDiskHandsOverOnceAnotherNodeHasFreeSpace) {
   StewardedCluster cluster(3);
   cluster.tick(20);
   const std::string old = cluster.leader();
@@ -343,7 +344,7 @@ TEST_F(StewardshipTest, a_leader_without_room_goes_as_soon_as_somebody_has_some)
   EXPECT_EQ(cluster.leader(), std::to_string(roomy)) << "whatever the priority of the others";
 }
 
-TEST_F(StewardshipTest, an_operators_choice_stays_until_it_falls) {
+TEST_F(StewardshipTest, OperatorsChoiceOfLeaderHoldsUntilThatNodeFails) {
   StewardedCluster cluster(3);
   cluster.candidacies = {{NodeId(3), {.priority = 3}}};
   ASSERT_TRUE(cluster.tick_until([&] { return cluster.leader() == "3"; }));
@@ -355,8 +356,8 @@ TEST_F(StewardshipTest, an_operators_choice_stays_until_it_falls) {
   EXPECT_TRUE(cluster.tick_until([&] { return cluster.leader() == "3"; }));
 }
 
-// It answers, and does not campaign: what is wrong is not seen from here.
-TEST_F(StewardshipTest, who_does_not_take_over_is_asked_ever_more_rarely) {
+// The preferred node responds to the leader but never campaigns, and the leader cannot see why.
+TEST_F(StewardshipTest, FailedHandoversAreRetriedWithBackoff) {
   StewardedCluster cluster(3);
   cluster.tick(20);
   const std::string leader = cluster.leader();

@@ -1,3 +1,4 @@
+// Tests DurablePositions, which records how far each member's log was stored in order to detect a rollback.
 #include "raft/stored_places.h"
 
 #include <gtest/gtest.h>
@@ -13,12 +14,12 @@ StoredPlace place(std::uint32_t id, std::uint64_t term, std::uint64_t index) {
   return {.member = member(id), .term = Term(term), .index = Index(index)};
 }
 
-TEST(StoredPlaces, who_has_less_than_it_acknowledged_in_its_term_has_lost_some) {
+TEST(DurablePositions, DetectsLogBehindRecordedPosition) {
   StoredPlaces places(member(1), {place(1, 2, 7)});
   EXPECT_FALSE(places.has_lost(member(1), Term(2), Index(7)));
   EXPECT_TRUE(places.has_lost(member(1), Term(2), Index(6)));
   EXPECT_TRUE(places.has_lost(member(1), Term(1), Index(90))) << "its term has gone back";
-  // A later leader overrides what was not committed, and may begin with entries of any earlier term.
+  // A shorter log in a later term is no rollback. A new leader may have overwritten uncommitted entries.
   EXPECT_FALSE(places.has_lost(member(1), Term(3), Index(4)));
   places.hear({place(1, 2, 9), place(2, 1, 1)});
   places.hear({place(1, 1, 40)});
@@ -27,7 +28,7 @@ TEST(StoredPlaces, who_has_less_than_it_acknowledged_in_its_term_has_lost_some) 
   EXPECT_FALSE(places.has_lost(member(1, 77), Term(1), Index(1))) << "another life";
 }
 
-TEST(StoredPlaces, who_is_no_member_is_forgotten) {
+TEST(DurablePositions, ForgetsNonMembers) {
   RecoveredLog log{.hard_state = {.term = Term(2)}, .last = Index(5)};
   log.compaction = {
       .index = Index(5), .term = Term(2), .configuration = {.voters = testing::members({1, 2, 3})}};

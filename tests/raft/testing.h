@@ -1,4 +1,4 @@
-// Short ways to write members, entries and configurations in tests of src/raft.
+// Shorthand constructors for members and entries in the tests of src/raft.
 #pragma once
 
 #include <cstdint>
