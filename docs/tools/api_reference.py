@@ -1,0 +1,203 @@
+#!/usr/bin/python3
+"""Generates the API reference, docs/reference/api.md, from the comments in proto/parley/v1/api.proto.
+
+Needs Debian's packages protobuf-compiler, libprotobuf-dev and python3-protobuf.
+"""
+import argparse
+import re
+import subprocess
+import sys
+import textwrap
+from collections.abc import Iterator
+from pathlib import Path
+
+from google.protobuf.descriptor_pb2 import (
+    DescriptorProto,
+    EnumDescriptorProto,
+    FieldDescriptorProto,
+    FileDescriptorProto,
+    FileDescriptorSet,
+    MethodDescriptorProto,
+    ServiceDescriptorProto,
+)
+
+ROOT = Path(__file__).resolve().parents[2]
+SCRIPT = "docs/tools/api_reference.py"
+PAGE = "docs/reference/api.md"
+PROTO = "parley/v1/api.proto"
+
+NOTATION = """\
+The tables show each field under its name in `proto/parley/v1/api.proto`. JSON uses the same name in lowerCamelCase,
+such as `requestId` for `request_id`. In JSON, `bytes` are base64 strings, an enum value is its name, and a `Timestamp`
+is an RFC 3339 string such as `2026-11-26T23:14:30.224Z`. A field that is marked *optional* distinguishes an absent
+value from an empty or zero one."""
+
+# Identifies an element of a .proto file, as in SourceCodeInfo.Location.path of descriptor.proto.
+SourcePath = tuple[int, ...]
+
+
+def parse_proto() -> FileDescriptorProto:
+    command = ["protoc", f"-I{ROOT / 'proto'}", "--include_source_info", "--descriptor_set_out=/dev/stdout", PROTO]
+    return FileDescriptorSet.FromString(subprocess.run(command, check=True, stdout=subprocess.PIPE).stdout).file[0]
+
+
+def short_name(type_name: str) -> str:
+    return type_name.rpartition(".")[2]
+
+
+def wrap(paragraph: str) -> str:
+    return textwrap.fill(paragraph, 120, break_long_words=False, break_on_hyphens=False)
+
+
+def table(header: list[str], rows: list[list[str]]) -> str:
+    lines = ["| " + " | ".join(cell.replace("|", r"\|") for cell in row) + " |" for row in [header, *rows]]
+    lines.insert(1, "|---" * len(header) + "|")
+    return "\n".join(lines)
+
+
+class Reference:
+    """Renders one .proto file. The methods that yield strings yield Markdown blocks."""
+
+    def __init__(self, file: FileDescriptorProto) -> None:
+        if any(message.nested_type or message.enum_type for message in file.message_type):
+            sys.exit(f"{SCRIPT} does not support nested types or maps yet.")
+        self.file = file
+        self.comments = {tuple(item.path): item.leading_comments for item in file.source_code_info.location}
+        self.messages = {
+            message.name: (message, (FileDescriptorProto.MESSAGE_TYPE_FIELD_NUMBER, index))
+            for index, message in enumerate(file.message_type)
+        }
+        self.enums = {
+            enum.name: (enum, (FileDescriptorProto.ENUM_TYPE_FIELD_NUMBER, index))
+            for index, enum in enumerate(file.enum_type)
+        }
+
+        # Maps each name to the heading under which it is described. A request or response has no heading of its
+        # own, because it appears under its method.
+        self.headings = {name: name for name in [*self.messages, *self.enums]}
+        for service in file.service:
+            self.headings[service.name] = service.name
+            for method in service.method:
+                for name in (method.name, short_name(method.input_type), short_name(method.output_type)):
+                    self.headings[name] = method.name
+
+    def link(self, text: str, name: str) -> str:
+        return f"[{text}](#{self.headings[name].lower()})"
+
+    def link_names(self, text: str) -> str:
+        """Turns `Name`, `Service.Method` and `Message.field` into links."""
+        def replace(match: re.Match[str]) -> str:
+            names = [name for name in match[1].split(".") if name in self.headings]
+            return self.link(match[0], names[-1]) if names else match[0]
+
+        return re.sub(r"`([^`]+)`", replace, text)
+
+    def paragraphs(self, path: SourcePath) -> list[str]:
+        """Returns the comment of an element, with each paragraph on one line."""
+        return [self.link_names(" ".join(text.split())) for text in self.comments[path].split("\n\n")]
+
+    def prose(self, path: SourcePath) -> Iterator[str]:
+        return map(wrap, self.paragraphs(path))
+
+    def cell(self, path: SourcePath) -> str:
+        return " ".join(self.paragraphs(path))
+
+    def field_type(self, message: DescriptorProto, field: FieldDescriptorProto) -> str:
+        name = short_name(field.type_name) or FieldDescriptorProto.Type.Name(field.type).removeprefix("TYPE_").lower()
+        text = self.link(name, name) if name in self.headings else name
+        if field.label == FieldDescriptorProto.LABEL_REPEATED:
+            return f"list of {text}"
+        if field.proto3_optional:
+            return f"{text}, optional"
+        if field.HasField("oneof_index"):
+            return f"{text}, one of `{message.oneof_decl[field.oneof_index].name}`"
+        return text
+
+    def message(self, name: str, label: str = "") -> Iterator[str]:
+        message, path = self.messages[name]
+        first, *rest = self.paragraphs(path)
+        yield from map(wrap, [f"{label} {first}".strip(), *rest])
+        rows = [
+            [f"`{field.name}`", self.field_type(message, field), self.cell((*path, DescriptorProto.FIELD_FIELD_NUMBER, index))]
+            for index, field in enumerate(message.field)
+        ]
+        if rows:
+            yield table(["field", "type", "description"], rows)
+
+    def enum(self, name: str) -> Iterator[str]:
+        enum, path = self.enums[name]
+        yield from self.prose(path)
+        rows = [
+            [f"`{value.name}`", str(value.number), self.cell((*path, EnumDescriptorProto.VALUE_FIELD_NUMBER, index))]
+            for index, value in enumerate(enum.value)
+        ]
+        yield table(["value", "number", "description"], rows)
+
+    def method(self, service: ServiceDescriptorProto, method: MethodDescriptorProto, path: SourcePath) -> Iterator[str]:
+        request, response = short_name(method.input_type), short_name(method.output_type)
+        yield f"### {method.name}"
+        yield f"`POST /{self.file.package}.{service.name}/{method.name}`"
+        yield from self.prose(path)
+        yield from self.message(request, f"**Request** (`{request}`).")
+        stream = "a stream of " if method.server_streaming else ""
+        yield from self.message(response, f"**Response** ({stream}`{response}`).")
+
+    def service(self, service: ServiceDescriptorProto, path: SourcePath) -> Iterator[str]:
+        yield f"## {service.name}"
+        yield from self.prose(path)
+        for index, method in enumerate(service.method):
+            yield from self.method(service, method, (*path, ServiceDescriptorProto.METHOD_FIELD_NUMBER, index))
+
+    def overview(self) -> Iterator[str]:
+        """Renders the comment at the top of the file. Each paragraph after the first begins with its title."""
+        introduction, *conventions = self.paragraphs((FileDescriptorProto.SYNTAX_FIELD_NUMBER,))
+        yield wrap(introduction)
+        rows = [
+            [self.link(service.name, service.name), ", ".join(self.link(method.name, method.name) for method in service.method)]
+            for service in self.file.service
+        ]
+        yield table(["service", "methods"], rows)
+        yield "## Conventions"
+        for paragraph in conventions:
+            title, _, text = paragraph.partition(". ")
+            yield f"### {title}"
+            yield wrap(text)
+        yield "### Notation"
+        yield NOTATION
+
+    def page(self) -> Iterator[str]:
+        yield "# API reference"
+        yield f"<!-- Generated by {SCRIPT}. To change this page, edit proto/{PROTO} and run that script. -->"
+        yield from self.overview()
+        for index, service in enumerate(self.file.service):
+            yield from self.service(service, (FileDescriptorProto.SERVICE_FIELD_NUMBER, index))
+        yield "## Message types"
+        for name in sorted(self.messages):
+            if self.headings[name] == name:
+                yield f"### {name}"
+                yield from self.message(name)
+        yield "## Enum types"
+        for name in sorted(self.enums):
+            yield f"### {name}"
+            yield from self.enum(name)
+
+
+def main() -> None:
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("--check", action="store_true", help="write nothing, and fail if the page is out of date")
+    arguments = parser.parse_args()
+
+    text = "\n\n".join(Reference(parse_proto()).page()) + "\n"
+    headings = re.findall(r"^#+ (.+)$", text.lower(), re.MULTILINE)
+    if repeated := sorted({heading for heading in headings if headings.count(heading) > 1}):
+        sys.exit(f"Links would be ambiguous, because these headings occur twice: {', '.join(repeated)}")
+
+    page = ROOT / PAGE
+    if not arguments.check:
+        page.write_text(text, encoding="utf-8")
+    elif not page.exists() or page.read_text(encoding="utf-8") != text:
+        sys.exit(f"{PAGE} is out of date. To update it, run {SCRIPT}.")
+
+
+if __name__ == "__main__":
+    main()
