@@ -28,7 +28,12 @@ using WriteResult = base::Result<chat::CommandResult>;
 
 struct Sending {
   Sending(SendManyCall its_call, std::vector<chat::SendMessage> its_messages)
-      : call(std::move(its_call)), messages(std::move(its_messages)), results(messages.size()) {}
+      : call(std::move(its_call)), messages(std::move(its_messages)), results(messages.size()) {
+    ++call->service().bulk_sends;
+  }
+  ~Sending() { --call->service().bulk_sends; }
+  Sending(const Sending&) = delete;
+  Sending& operator=(const Sending&) = delete;
 
   [[nodiscard]] chat::Command command(std::size_t at, const chat::Authority& author) const {
     chat::SendMessage message = messages[at];
@@ -91,16 +96,19 @@ void answer(const Sending& sending) {
   call->succeed();
 }
 
-// Returns the end of the group that begins at `first`.
+// Returns the end of the group that begins at `first`. The node's concurrent SendMessages calls share one
+// budget, so that more connections do not put more messages ahead of another session's write.
 std::size_t end_of_group(const Sending& sending, std::size_t first) {
-  constexpr std::size_t kGroupMessages = 16;
-  constexpr std::size_t kGroupBytes = 8UL * 1024;
+  constexpr std::size_t kSharedMessages = 32;
+  constexpr std::size_t kSharedBytes = 8UL * 1024;
   if (std::chrono::steady_clock::now() >= sending.in_groups_until) {
     return sending.messages.size();
   }
-  const std::size_t limit = std::min(first + kGroupMessages, sending.messages.size());
+  const std::size_t calls = sending.call->service().bulk_sends;
+  const std::size_t max_bytes = std::max(kSharedBytes / calls, 1UZ);
+  const std::size_t limit = std::min(first + std::max(kSharedMessages / calls, 1UZ), sending.messages.size());
   std::size_t end = first;
-  for (std::size_t size_bytes = 0; end < limit && size_bytes < kGroupBytes; ++end) {
+  for (std::size_t size_bytes = 0; end < limit && size_bytes < max_bytes; ++end) {
     size_bytes += sending.messages[end].body.size();
   }
   return end;

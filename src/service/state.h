@@ -52,6 +52,7 @@ struct Service::State {
 
   std::atomic<std::size_t> calls_in_flight{0};
   std::atomic<std::size_t> request_bytes_in_flight{0};
+  std::atomic<std::size_t> bulk_sends{0};  // SendMessages calls in progress
   const std::shared_ptr<AnswerBudget> answers =
       std::make_shared<AnswerBudget>(options.max_answer_bytes_in_flight);
   // The newest state format that any read snapshot has shown.

@@ -66,7 +66,7 @@ class GroupRecorder : public service::Executor {
 };
 
 TEST_F(SendMany, LargeCallIsProposedInGroupsWhileAnotherSessionIsActive) {
-  for (int i = 0; i < 150; ++i) {
+  for (int i = 0; i < 70; ++i) {
     add("bob", "a line of an import");
   }
   const auto groups_after_a_send_by = [this](const User& user) {
@@ -80,8 +80,37 @@ TEST_F(SendMany, LargeCallIsProposedInGroupsWhileAnotherSessionIsActive) {
     EXPECT_TRUE(is_sent.get_future().get());
     return recorder->writes;
   };
-  EXPECT_THAT(groups_after_a_send_by(bob_), ElementsAre(64U, 128U, 150U));
-  EXPECT_THAT(groups_after_a_send_by(alice_), ElementsAre(150U));
+  EXPECT_THAT(groups_after_a_send_by(bob_), ElementsAre(32U, 64U, 70U));
+  EXPECT_THAT(groups_after_a_send_by(alice_), ElementsAre(70U));
+}
+
+// Holds back the tasks of a call, so that the call stays in progress after its first group.
+class PausedExecutor : public service::Executor {
+ public:
+  void post(std::move_only_function<void()> task) override { tasks.push_back(std::move(task)); }
+  std::vector<std::move_only_function<void()>> tasks;
+};
+
+TEST_F(SendMany, ConcurrentCallsShareOneGroupBudget) {
+  for (int i = 0; i < 70; ++i) {
+    add("bob", "a line of an import");
+  }
+  (void)api_.send(alice_, "bob", "This puts the session into the cache.");
+  (void)api_.send(bob_, "alice", "hello");
+  const auto executor = std::make_shared<PausedExecutor>();
+  const auto first_group_size = [&] {
+    const std::uint64_t writes_before = api_.node.writes();
+    api_.service->call(*service::find_method("parley.v1.MessageService", "SendMessages"),
+                       request_.SerializeAsString(),
+                       {.authorization = alice_.authorization(), .executor = executor},
+                       [](const base::Result<service::Answer>&) {});
+    return api_.node.writes() - writes_before;
+  };
+  EXPECT_EQ(first_group_size(), 32U);
+  EXPECT_EQ(first_group_size(), 16U);
+  executor->tasks.clear();
+  EXPECT_EQ(first_group_size(), 32U);
+  executor->tasks.clear();
 }
 
 TEST_F(SendMany, RefusedMessageDoesNotStopTheOthers) {
