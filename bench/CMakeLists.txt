@@ -1,6 +1,6 @@
 # Benchmarks. Each program prints its measurements. docs/performance.md lists the commands to run them.
 parley_program(parley_load
-  SOURCES load/main.cc load/local_cluster.cc load/deletion.cc
+  SOURCES load/main.cc load/local_cluster.cc load/account_deletion.cc
   DEPENDS parley_load_engine parley_cli CLI11::CLI11 fmt::fmt)
 parley_program(watch_load
   SOURCES watch_load/main.cc load/local_cluster.cc

@@ -12,11 +12,11 @@
 #include <vector>
 
 #include "base/ensure.h"
-#include "base/uuid7.h"
-#include "chat/checked_disk.h"
-#include "chat/command.h"
-#include "chat/reader.h"
-#include "chat/request_digest.h"
+#include "base/request_id.h"
+#include "chat/commands/command.h"
+#include "chat/commands/request_digest.h"
+#include "chat/query/reader.h"
+#include "chat/sqlite/checksum_vfs.h"
 #include "chat/state_machine.h"
 
 namespace parley::chat {

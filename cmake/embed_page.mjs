@@ -56,7 +56,7 @@ names.forEach((name, index) => {
 writeFileSync(
   join(out, 'embedded_page.cc'),
   `// Made by cmake/embed_page.mjs.
-#include "gateway/embedded_page.h"
+#include "gateway/web/embedded_files.h"
 
 #include <array>
 

@@ -12,7 +12,7 @@
 #include <string>
 #include <vector>
 
-#include "base/address.h"
+#include "base/net/address.h"
 
 namespace parley::bench {
 

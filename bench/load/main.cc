@@ -13,12 +13,12 @@
 #include <string>
 #include <vector>
 
-#include "bench/load/deletion.h"
+#include "bench/load/account_deletion.h"
 #include "bench/load/local_cluster.h"
-#include "load/accounts.h"
-#include "load/leadership.h"
-#include "load/load.h"
-#include "parley/terminal_text.h"
+#include "cli/terminal/terminal_escaping.h"
+#include "load/leader_poller.h"
+#include "load/load_generator.h"
+#include "load/temporary_accounts.h"
 
 namespace parley::bench {
 namespace {

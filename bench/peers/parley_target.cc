@@ -11,7 +11,7 @@
 #include <type_traits>
 #include <utility>
 
-#include "base/uuid7.h"
+#include "base/request_id.h"
 #include "parley/v1/api.grpc.pb.h"
 #include "peers/grpc_target.h"
 

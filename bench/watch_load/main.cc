@@ -15,11 +15,11 @@
 #include <vector>
 
 #include "bench/load/local_cluster.h"
-#include "load/accounts.h"
-#include "load/leadership.h"
-#include "load/load.h"
-#include "load/watchers.h"
-#include "parley/terminal_text.h"
+#include "cli/terminal/terminal_escaping.h"
+#include "load/leader_poller.h"
+#include "load/load_generator.h"
+#include "load/temporary_accounts.h"
+#include "load/watcher_pool.h"
 
 namespace parley::bench {
 namespace {

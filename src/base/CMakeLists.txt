@@ -1,1 +1,9 @@
-parley_library(parley_base SOURCES address.cc closest_name.cc crc32c.cc ensure.cc error.cc hex.cc host_finder.cc listening.cc local_socket.cc parker.cc request_size.cc standard_files.cc system_names.cc text_list.cc uuid7.cc web_address.cc plain_text.cc whole_file.cc connecting.cc ip_network.cc size_words.cc percent_encoding.cc metric_text.cc membership_record.cc)
+parley_library(parley_base
+  SOURCES
+    crc32c.cc ensure.cc error.cc hex.cc membership_record.cc request_id.cc request_too_large.cc
+    net/address.cc net/grpc_dns_resolver.cc net/host_resolver.cc net/ip_network.cc net/listen_address.cc
+    net/tcp_connect.cc net/unix_socket.cc net/web_address.cc
+    os/atomic_file.cc os/standard_descriptors.cc
+    text/closest_name.cc text/format_size.cc text/normalize_text.cc text/percent_encoding.cc
+    text/prometheus_text.cc text/trim_and_split.cc
+    threads/parker.cc)

@@ -7,8 +7,8 @@
 #include <string_view>
 #include <utility>
 
-#include "base/text_list.h"
-#include "base/whole_file.h"
+#include "base/os/atomic_file.h"
+#include "base/text/trim_and_split.h"
 
 namespace parley::base {
 namespace {

@@ -10,8 +10,8 @@
 #include <string>
 #include <vector>
 
-#include "base/address.h"
 #include "base/ids.h"
+#include "base/net/address.h"
 
 namespace parley::base {
 

@@ -12,7 +12,7 @@
 
 #include <cstdint>
 
-#include "blobs/patrol.h"
+#include "blobs/scrubber.h"
 
 namespace parley::blobs {
 

@@ -27,7 +27,7 @@ base::BlobHash hash_of(std::string_view data) {
 }
 
 // Returns how much free space blobs must leave on the disk. The first term keeps the node above the level at
-// which it starts saving space (see node/space.h). The second term is for future messages.
+// which it starts saving space (see node/api/disk_space_level.h). The second term is for future messages.
 std::uint64_t left_free_bytes(const wal::DiskRoom& disk) {
   return std::min<std::uint64_t>(256U << 20U, disk.size_bytes / 2) +
          std::min<std::uint64_t>(2ULL << 30U, disk.size_bytes / 20);

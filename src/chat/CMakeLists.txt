@@ -1,16 +1,24 @@
 # SQLite, protobuf and libsodium are implementation details: no public header of this library includes them.
 parley_library(parley_chat
-  SOURCES account_table.cc checked_disk.cc command_codec.cc errors.cc event_table.cc glob.cc message_table.cc names.cc
-    page_sums.cc page_token.cc
-    reader.cc reader_accounts.cc reader_conversations.cc reader_events.cc reader_messages.cc request_digest.cc result.cc
-    result_table.cc row_walk.cc schema.cc session_table.cc sqlite.cc state_copy.cc state_hash.cc state_inspection.cc
-    state_machine.cc state_row.cc store.cc token.cc turn.cc
-    turn_accounts.cc turn_events.cc turn_messages.cc turn_sweep.cc validate.cc vfs_file.cc wal_mover.cc written_again.cc
-    access.cc access_tables.cc command.cc reader_access.cc turn_access.cc
-    folding.cc reader_rooms.cc room_tables.cc search_index.cc search_query.cc turn_changes.cc turn_rooms.cc views.cc
-    file_table.cc reader_files.cc turn_files.cc
-    search_shards.cc search_words.cc unread_counter.cc
-    file_names.cc task_table.cc turn_file_deletion.cc turn_tasks.cc
+  SOURCES
+    state_machine.cc
+    apply/apply_access_control.cc apply/apply_accounts_and_sessions.cc apply/apply_edits_reactions_pins.cc
+    apply/apply_file_deletion.cc apply/apply_messages.cc apply/apply_rooms.cc apply/apply_sweep.cc
+    apply/apply_uploads.cc apply/command_executor.cc apply/emit_events.cc apply/file_name_list.cc
+    apply/sweep_tasks.cc
+    commands/command.cc commands/command_codec.cc commands/request_digest.cc
+    integrity/row_hash_scan.cc integrity/state_hasher.cc integrity/state_inspection.cc
+    model/access_types.cc model/account_names.cc model/command_result.cc model/errors.cc model/glob.cc
+    model/request_validation.cc model/session_token.cc model/text_normalization.cc
+    query/page_token.cc query/reader.cc query/reader_access_control.cc query/reader_accounts.cc
+    query/reader_conversations.cc query/reader_event_replay.cc query/reader_files.cc query/reader_messages.cc
+    query/reader_rooms.cc query/unread_counter.cc
+    search/search_index.cc search/search_query.cc search/search_shards.cc search/search_words.cc
+    sqlite/background_checkpoint.cc sqlite/checksum_vfs.cc sqlite/page_checksums.cc sqlite/sqlite.cc
+    sqlite/state_copy.cc sqlite/vfs_file.cc sqlite/wal_rewrite.cc
+    tables/access_and_login_limit_tables.cc tables/account_table.cc tables/event_table.cc tables/file_table.cc
+    tables/message_table.cc tables/room_tables.cc tables/schema.cc tables/session_table.cc tables/state_row.cc
+    tables/store.cc tables/stored_result_table.cc tables/task_table.cc tables/visibility_and_views.cc
   DEPENDS parley_base parley_proto Boost::headers SQLiteCpp SQLite::SQLite3 PkgConfig::sodium PkgConfig::utf8proc)
 # sqlite3.h declares the preupdate hook only if this macro is defined. Debian's SQLite is built with the hook.
 target_compile_definitions(parley_chat PRIVATE SQLITE_ENABLE_PREUPDATE_HOOK)

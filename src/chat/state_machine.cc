@@ -11,15 +11,15 @@
 #include <utility>
 
 #include "base/ensure.h"
-#include "chat/checked_disk.h"
-#include "chat/command.h"
-#include "chat/schema.h"
-#include "chat/sqlite.h"
-#include "chat/state_copy.h"
-#include "chat/state_hash.h"
-#include "chat/store.h"
-#include "chat/turn.h"
-#include "chat/wal_mover.h"
+#include "chat/apply/command_executor.h"
+#include "chat/commands/command.h"
+#include "chat/integrity/state_hasher.h"
+#include "chat/sqlite/background_checkpoint.h"
+#include "chat/sqlite/checksum_vfs.h"
+#include "chat/sqlite/sqlite.h"
+#include "chat/sqlite/state_copy.h"
+#include "chat/tables/schema.h"
+#include "chat/tables/store.h"
 
 namespace parley::chat {
 namespace {

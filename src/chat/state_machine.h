@@ -18,10 +18,10 @@
 #include <vector>
 
 #include "base/ids.h"
-#include "chat/event.h"
-#include "chat/result.h"
-#include "chat/token.h"
-#include "chat/types.h"
+#include "chat/model/command_result.h"
+#include "chat/model/event.h"
+#include "chat/model/session_token.h"
+#include "chat/model/types.h"
 
 namespace parley::chat {
 
@@ -39,7 +39,7 @@ struct StateError {
 template <class T>
 using StateResult = std::expected<T, StateError>;
 
-class CheckedDisk;  // Defined in chat/checked_disk.h.
+class CheckedDisk;  // Defined in chat/sqlite/checksum_vfs.h.
 
 struct StateOptions {
   std::string path;  // The path of state.db. A missing file is created with mode 0600.
@@ -49,7 +49,7 @@ struct StateOptions {
   std::shared_ptr<CheckedDisk> disk{};  // Adds page checksums on top of `vfs`. May be null.
 };
 
-struct FormatLimits;  // Defined in chat/format_limits.h.
+struct FormatLimits;  // Defined in chat/model/format_limits.h.
 
 struct Applied {
   CommandResult result;
@@ -117,7 +117,7 @@ class StateMachine {
   // If the disk or SQLite fails in this or another method, all uncommitted changes are rolled back, and
   // applied() returns to the last committed position. The node then applies the later entries again, on this
   // object or on a newly opened one. They produce the same results and events, which the caller must not
-  // deliver twice (node/applier.cc).
+  // deliver twice (node/apply/applier.cc).
   [[nodiscard]] StateResult<Applied> apply(Position position, const Stamp& stamp, std::string_view command);
 
   // Makes all applied entries visible to readers. They become durable with the next checkpoint. Does nothing

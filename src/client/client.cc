@@ -14,11 +14,11 @@
 
 #include "base/ensure.h"
 #include "base/limits.h"
-#include "base/request_size.h"
-#include "base/uuid7.h"
+#include "base/request_id.h"
+#include "base/request_too_large.h"
 #include "client/client_impl.h"
 #include "client/grpc_error.h"
-#include "client/unary.h"
+#include "client/unary_call.h"
 
 namespace parley::client {
 namespace {

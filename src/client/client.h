@@ -1,8 +1,8 @@
 // Client calls Parley's API on a cluster, with failover. When an attempt fails, the call is retried at
 // another server with the same request id, until it succeeds, fails for good or times out.
 //
-// A write ends as Done, Refused or Unknown (client/outcome.h). A read returns a response or an Error. LogIn
-// has no request id, so a retry may open a second session, which is harmless.
+// A write ends as Done, Refused or Unknown (client/write_outcome.h). A read returns a response or an Error.
+// LogIn has no request id, so a retry may open a second session, which is harmless.
 //
 // Thread-safe. Every call blocks its caller. A Client must outlive the Watch objects that use it.
 #pragma once
@@ -16,11 +16,11 @@
 #include <string>
 #include <vector>
 
-#include "base/address.h"
 #include "base/error.h"
-#include "client/outcome.h"
-#include "client/request_ids.h"
+#include "base/net/address.h"
+#include "client/request_id_generator.h"
 #include "client/server_list.h"
+#include "client/write_outcome.h"
 #include "parley/v1/api.pb.h"
 #include "tls/types.h"
 
@@ -54,9 +54,9 @@ struct CallOptions {
   std::optional<std::chrono::milliseconds> timeout;  // Overrides ClientOptions::timeout.
   std::stop_token stop;                              // Cancels the call.
   std::function<void(const Retry&)> on_retry;        // Runs on the caller's thread.
-  // The call fails early once every server has refused connections, or been foreign (client/strangers.h), for
-  // this long. If unset, the call keeps retrying until its timeout. A write whose outcome is unknown never
-  // fails early in this way.
+  // The call fails early once every server has refused connections, or been foreign
+  // (client/foreign_servers.h), for this long. If unset, the call keeps retrying until its timeout. A write
+  // whose outcome is unknown never fails early in this way.
   std::optional<std::chrono::milliseconds> nobody_after;
   bool unknown_before = false;  // Set this if an earlier call with the same request id ended as Unknown.
 };

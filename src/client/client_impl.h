@@ -14,11 +14,11 @@
 #include <variant>
 #include <vector>
 
-#include "client/attempt.h"
-#include "client/attempts.h"
+#include "client/attempt_error.h"
 #include "client/client.h"
 #include "client/connection.h"
-#include "client/write_progress.h"
+#include "client/retry_state.h"
+#include "client/write_outcome_tracker.h"
 
 namespace parley::client {
 

@@ -13,8 +13,8 @@
 #include <optional>
 #include <string>
 
-#include "base/address.h"
-#include "base/host_finder.h"
+#include "base/net/address.h"
+#include "base/net/host_resolver.h"
 #include "parley/v1/api.grpc.pb.h"
 #include "tls/types.h"
 

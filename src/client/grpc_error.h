@@ -5,7 +5,7 @@
 
 #include <string>
 
-#include "client/attempt.h"
+#include "client/attempt_error.h"
 
 namespace parley::client {
 

@@ -12,9 +12,9 @@
 #include <utility>
 
 #include "client/client_impl.h"
+#include "client/foreign_servers.h"
 #include "client/grpc_error.h"
 #include "client/majority_probe.h"
-#include "client/strangers.h"
 
 namespace parley::client {
 namespace {

@@ -22,12 +22,21 @@ add_custom_command(
   VERBATIM)
 
 parley_library(parley_gateway
-  SOURCES accepted_peer.cc admin_socket.cc callee.cc client_connection.cc codec.cc connect.cc code_desk.cc dial.cc
-    dialect.cc doorway.cc early_resets.cc event_encoder.cc exchange.cc frame_wire.cc gateway.cc grpc.cc grpc_wire.cc health.cc http.cc
-    http1_connection.cc http2_connection.cc http2_stream.cc listen.cc loop.cc metrics.cc origins.cc page.cc
-    peer_link.cc peer_links.cc peer_port.cc peer_transport.cc reflection.cc refusals.cc request_reader.cc router.cc
-    socket.cc stream_feed.cc core_on_loop.cc tls_gate.cc client_address.cc downloads.cc file_headers.cc
-    gzip.cc request_decoder.cc unary_call.cc worker_pool.cc https_redirect.cc
+  SOURCES
+    admin_socket.cc core_on_event_loop.cc gateway.cc router.cc
+    http/client_address.cc http/exchange.cc http/gzip.cc http/http1_parser.cc http/http_message.cc
+    http/idle_stream_reset_filter.cc http/origin_policy.cc http/request_errors.cc http/stream_feed.cc
+    legacy_grpc_peer/grpc_peer_wire.cc
+    monitoring/grpc_health.cc monitoring/metrics.cc
+    net/event_loop.cc net/listening_sockets.cc net/socket.cc net/worker_pool.cc
+    peer/inbound_peer_connection.cc peer/outbound_peer_connection.cc peer/peer_link.cc peer/peer_links.cc
+    peer/peer_port.cc peer/peer_transport.cc
+    peer_wire/frame_wire.cc
+    rpc/connect_protocol.cc rpc/dialect.cc rpc/event_encoder.cc rpc/grpc_protocol.cc rpc/grpc_reflection.cc
+    rpc/message_codec.cc rpc/request_decoder.cc rpc/rpc_method.cc rpc/unary_call.cc
+    server/client_connection.cc server/http1_connection.cc server/http2_connection.cc server/http2_stream.cc
+    server/https_redirect.cc server/join_token_handler.cc server/listener.cc server/tls_acceptor.cc
+    web/download_headers.cc web/file_downloads.cc web/web_app_server.cc
     ${CMAKE_CURRENT_BINARY_DIR}/page/embedded_page.cc
   DEPENDS parley_service parley_node parley_tls parley_proto Boost::headers PkgConfig::nghttp2 prometheus-cpp::core PkgConfig::sodium
     spdlog::spdlog fmt::fmt ZLIB::ZLIB)

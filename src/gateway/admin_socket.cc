@@ -5,7 +5,7 @@
 #include <cerrno>
 #include <system_error>
 
-#include "base/local_socket.h"
+#include "base/net/unix_socket.h"
 
 namespace parley::gateway {
 

@@ -6,10 +6,10 @@
 #include <utility>
 #include <vector>
 
-#include "gateway/doorway.h"
-#include "gateway/loop.h"
-#include "gateway/metrics.h"
+#include "gateway/monitoring/metrics.h"
+#include "gateway/net/event_loop.h"
 #include "gateway/router.h"
+#include "gateway/server/listener.h"
 
 namespace parley::gateway {
 namespace {

@@ -15,12 +15,12 @@
 #include <string>
 #include <vector>
 
-#include "base/address.h"
-#include "base/ip_network.h"
-#include "base/web_address.h"
-#include "gateway/encryption.h"
-#include "gateway/limits.h"
-#include "node/chat_node.h"
+#include "base/net/address.h"
+#include "base/net/ip_network.h"
+#include "base/net/web_address.h"
+#include "gateway/net/encryption.h"
+#include "gateway/net/gateway_limits.h"
+#include "node/api/chat_node.h"
 #include "service/service.h"
 
 namespace parley::gateway {

@@ -8,12 +8,12 @@
 #include <utility>
 
 #include "base/limits.h"
-#include "gateway/client_address.h"
-#include "gateway/connect.h"
-#include "gateway/file_headers.h"
-#include "gateway/request_decoder.h"
-#include "node/readiness.h"
-#include "service/refusals.h"
+#include "gateway/http/client_address.h"
+#include "gateway/rpc/connect_protocol.h"
+#include "gateway/rpc/request_decoder.h"
+#include "gateway/web/download_headers.h"
+#include "node/api/readiness.h"
+#include "service/common_errors.h"
 
 namespace parley::gateway {
 namespace {

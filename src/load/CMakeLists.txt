@@ -1,4 +1,6 @@
 parley_library(parley_load_engine
-  SOURCES accounts.cc deliveries.cc endpoints.cc histogram.cc homes.cc leadership.cc load.cc node_cpu.cc pace.cc watch_stream.cc watchers.cc
+  SOURCES
+    delivery_tracker.cc endpoints.cc histogram.cc leader_poller.cc load_generator.cc node_cpu.cc
+    rate_schedule.cc server_affinity.cc temporary_accounts.cc watch_stream.cc watcher_pool.cc
   DEPENDS parley_base parley_client parley_proto_grpc Boost::headers fmt::fmt)
 target_compile_definitions(parley_load_engine PUBLIC BOOST_ASIO_NO_DEPRECATED BOOST_BEAST_USE_STD_STRING_VIEW)

@@ -1,6 +1,6 @@
 #include "load/endpoints.h"
 
-#include "base/host_finder.h"
+#include "base/net/host_resolver.h"
 
 namespace parley::load {
 

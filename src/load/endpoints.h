@@ -6,7 +6,7 @@
 #include <chrono>
 #include <vector>
 
-#include "base/address.h"
+#include "base/net/address.h"
 
 namespace parley::load {
 

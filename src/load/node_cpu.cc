@@ -3,8 +3,8 @@
 #include <future>
 #include <string>
 
-#include "base/metric_text.h"
-#include "tls/look.h"
+#include "base/text/prometheus_text.h"
+#include "tls/http_get.h"
 
 namespace parley::load {
 

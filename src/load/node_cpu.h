@@ -5,7 +5,7 @@
 #include <optional>
 #include <vector>
 
-#include "base/address.h"
+#include "base/net/address.h"
 
 namespace parley::load {
 

@@ -17,7 +17,7 @@
 #include <string>
 #include <vector>
 
-#include "load/deliveries.h"
+#include "load/delivery_tracker.h"
 #include "load/endpoints.h"
 #include "parley/v1/api.pb.h"
 #include "tls/stream.h"

@@ -4,7 +4,7 @@
 #include <utility>
 #include <variant>
 
-#include "node/thread_name.h"
+#include "node/util/thread_name.h"
 
 namespace parley::node {
 

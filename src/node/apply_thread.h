@@ -6,9 +6,9 @@
 #include <cstdint>
 #include <thread>
 
-#include "base/bounded_queue.h"
-#include "node/applier.h"
-#include "node/core_loop.h"
+#include "base/threads/bounded_queue.h"
+#include "node/apply/applier.h"
+#include "node/core/core_loop.h"
 
 namespace parley::node {
 

@@ -12,15 +12,15 @@
 #include <vector>
 
 #include "base/limits.h"
-#include "node/applier.h"
-#include "node/chat_node.h"
-#include "node/core_thread.h"
-#include "node/log_keeper.h"
-#include "node/transport.h"
-#include "node/watch_hub.h"
-#include "node/write_router.h"
+#include "node/api/chat_node.h"
+#include "node/apply/applier.h"
+#include "node/core/core_thread.h"
+#include "node/peer/transport.h"
+#include "node/requests/write_forwarding.h"
+#include "node/snapshot/log_compactor.h"
+#include "node/watch/watch_hub.h"
 #include "raft/config.h"
-#include "raft/stewardship.h"
+#include "raft/policy/membership_policy.h"
 #include "wal/log.h"
 
 namespace parley::node {

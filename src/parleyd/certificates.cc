@@ -7,7 +7,7 @@
 #include <set>
 #include <utility>
 
-#include "base/listening.h"
+#include "base/net/listen_address.h"
 #include "parleyd/folder_owner.h"
 
 namespace parley::parleyd {

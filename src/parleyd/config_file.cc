@@ -13,9 +13,9 @@
 #include <utility>
 #include <vector>
 
-#include "base/closest_name.h"
-#include "base/text_list.h"
-#include "chat/validate.h"
+#include "base/text/closest_name.h"
+#include "base/text/trim_and_split.h"
+#include "chat/model/request_validation.h"
 
 namespace parley::parleyd {
 namespace {

@@ -4,7 +4,7 @@
 #include <expected>
 #include <string>
 
-#include "parleyd/settings.h"
+#include "parleyd/command_line.h"
 
 namespace parley::parleyd {
 

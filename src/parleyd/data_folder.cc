@@ -10,12 +10,12 @@
 #include <utility>
 #include <vector>
 
-#include "base/local_socket.h"
+#include "base/net/unix_socket.h"
 #include "blobs/store.h"
-#include "node/folder_refusals.h"
-#include "node/snapshot_files.h"
+#include "node/storage/data_folder_checks.h"
+#include "node/storage/snapshot_files.h"
 #include "parleyd/set_aside.h"
-#include "wal/segment.h"
+#include "wal/segment_allocator.h"
 
 namespace parley::parleyd {
 namespace {

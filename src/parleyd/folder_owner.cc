@@ -11,7 +11,7 @@
 
 #include <utility>
 
-#include "base/whole_file.h"
+#include "base/os/atomic_file.h"
 
 namespace parley::parleyd {
 

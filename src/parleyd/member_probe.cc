@@ -8,14 +8,14 @@
 #include <utility>
 
 #include "base/hex.h"
-#include "base/metric_text.h"
-#include "chat/reader.h"
-#include "node/snapshot_files.h"
+#include "base/text/prometheus_text.h"
+#include "chat/query/reader.h"
+#include "node/storage/snapshot_files.h"
 #include "raft/membership.h"
-#include "tls/line.h"
-#include "tls/look.h"
+#include "tls/blocking_connection.h"
+#include "tls/http_get.h"
 #include "wal/log.h"
-#include "wal/segment.h"
+#include "wal/segment_allocator.h"
 
 namespace parley::parleyd {
 namespace {

@@ -5,8 +5,8 @@
 #include <string_view>
 #include <utility>
 
-#include "base/listening.h"
-#include "base/text_list.h"
+#include "base/net/listen_address.h"
+#include "base/text/trim_and_split.h"
 
 namespace parley::parleyd {
 namespace {

@@ -9,11 +9,11 @@
 #include <string>
 #include <vector>
 
-#include "base/address.h"
 #include "base/ids.h"
-#include "base/ip_network.h"
-#include "base/web_address.h"
-#include "parleyd/settings.h"
+#include "base/net/address.h"
+#include "base/net/ip_network.h"
+#include "base/net/web_address.h"
+#include "parleyd/command_line.h"
 
 namespace parley::parleyd {
 

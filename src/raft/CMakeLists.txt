@@ -24,7 +24,11 @@ if(NOT COMMAND parley_library)
 endif()
 
 parley_library(parley_raft
-  SOURCES abdication.cc codec.cc config.cc core.cc describe.cc durability.cc election.cc fitness.cc following.cc hash.cc invariants.cc
-          leading.cc log.cc machine.cc membership.cc progress.cc quorum.cc ranked_campaign.cc read_index.cc reads.cc sending.cc
-          stewardship.cc stored_places.cc disk_comparison.cc
+  SOURCES
+    codec.cc config.cc durability.cc log.cc membership.cc progress.cc quorum.cc read_index.cc
+    diagnostics/describe.cc diagnostics/invariants.cc
+    internal/core.cc internal/core_state.cc internal/core_state_hash.cc internal/election_and_pre_vote.cc
+    internal/follower.cc internal/leader.cc internal/leader_sending.cc internal/linearizable_reads.cc
+    policy/disk_comparison.cc policy/durable_positions.cc policy/leader_eligibility.cc
+    policy/membership_policy.cc policy/ranked_campaign.cc policy/step_down_procedure.cc
   DEPENDS parley_base fmt::fmt)

@@ -1,6 +1,15 @@
 parley_library(parley_service
-  SOURCES accounts.cc authorize.cc barrier_reads.cc call.cc cluster.cc convert.cc error_codec.cc messages.cc order_refusals.cc orders.cc
-    password_check.cc password_pool.cc peer_calls.cc refusals.cc send_many.cc service.cc session_use.cc sessions.cc
-    status_ticker.cc stream.cc watch.cc admins.cc formats.cc links.cc new_password.cc origin.cc
-    changes.cc people.cc rooms.cc files.cc chunks.cc file_links.cc media_types.cc event_views.cc read_throttle.cc
+  SOURCES
+    call.cc common_errors.cc forwarded_call_handler.cc password_pool.cc service.cc status_ticker.cc stream.cc
+    auth/authorization.cc auth/download_tickets.cc auth/login_and_rate_limit.cc auth/new_password.cc
+    auth/state_format_gate.cc
+    encoding/api_conversion.cc encoding/error_codec.cc encoding/event_view_cache.cc
+    handlers/account_handlers.cc handlers/admin_handlers.cc handlers/admin_operation_errors.cc
+    handlers/admin_operation_handlers.cc handlers/batch_send_handler.cc handlers/edit_reaction_pin_handlers.cc
+    handlers/file_metadata_handlers.cc handlers/link_handlers.cc handlers/media_types.cc
+    handlers/message_handlers.cc handlers/profile_handlers.cc handlers/room_handlers.cc
+    handlers/session_handlers.cc handlers/status_and_backup_handlers.cc handlers/upload_download_handlers.cc
+    handlers/watch_handler.cc
+    limits/barrier_reads.cc limits/read_throttle.cc
+    sessions/call_origin.cc sessions/session_renewer.cc
   DEPENDS parley_node parley_chat parley_proto PkgConfig::sodium ${zxcvbn_library})

@@ -9,9 +9,9 @@
 #include <utility>
 
 #include "base/limits.h"
-#include "base/request_size.h"
-#include "chat/validate.h"
-#include "service/refusals.h"
+#include "base/request_too_large.h"
+#include "chat/model/request_validation.h"
+#include "service/common_errors.h"
 
 namespace parley::service {
 namespace {

@@ -16,13 +16,13 @@
 #include <type_traits>
 
 #include "base/error.h"
-#include "base/uuid7.h"
-#include "chat/result.h"
+#include "base/request_id.h"
+#include "chat/model/command_result.h"
 #include "parley/v1/api.pb.h"
-#include "service/convert.h"
-#include "service/origin.h"
-#include "service/refusals.h"
-#include "service/state.h"
+#include "service/common_errors.h"
+#include "service/encoding/api_conversion.h"
+#include "service/service_state.h"
+#include "service/sessions/call_origin.h"
 
 namespace parley::service {
 

@@ -17,7 +17,7 @@
 #include <vector>
 
 #include "base/error.h"
-#include "node/chat_node.h"
+#include "node/api/chat_node.h"
 #include "service/service.h"
 
 namespace parley::service {

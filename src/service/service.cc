@@ -6,12 +6,12 @@
 #include <utility>
 
 #include "base/ensure.h"
-#include "base/request_size.h"
+#include "base/request_too_large.h"
 #include "parley/v1/api.pb.h"
 #include "service/call.h"
+#include "service/common_errors.h"
+#include "service/forwarded_call_handler.h"
 #include "service/handlers.h"
-#include "service/peer_calls.h"
-#include "service/refusals.h"
 #include "service/stream.h"
 
 namespace parley::service {

@@ -16,8 +16,8 @@
 
 #include "base/error.h"
 #include "base/limits.h"
-#include "node/chat_node.h"
-#include "service/answer.h"
+#include "node/api/chat_node.h"
+#include "service/limits/response_budget.h"
 #include "service/method.h"
 
 namespace parley::service {

@@ -3,7 +3,7 @@
 #include <utility>
 
 #include "service/call.h"
-#include "service/refusals.h"
+#include "service/common_errors.h"
 
 namespace parley::service {
 

@@ -8,8 +8,8 @@
 #include <mutex>
 #include <string>
 
-#include "node/chat_node.h"
-#include "service/state.h"
+#include "node/api/chat_node.h"
+#include "service/service_state.h"
 
 namespace parley::service {
 

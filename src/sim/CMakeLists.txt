@@ -1,11 +1,17 @@
-parley_library(parley_sim_disk SOURCES faulty_file_system.cc DEPENDS parley_wal parley_base)
+parley_library(parley_sim_disk SOURCES environment/faulty_file_system.cc DEPENDS parley_wal parley_base)
 
 # The simulator: runs the production code of whole nodes in virtual time.
-parley_library(parley_sim_shipped
-  SOURCES scheduler.cc shipped/cluster.cc shipped/core_watch.cc shipped/failover.cc shipped/history.cc shipped/late_node.cc shipped/ledger.cc
-    shipped/links.cc shipped/nemesis.cc shipped/node.cc shipped/node_life.cc shipped/old_copies.cc shipped/operator.cc shipped/people.cc
-    shipped/run.cc shipped/soak.cc shipped/sqlite_disk.cc shipped/state_look.cc
-    shipped/blob_runner.cc shipped/file_checker.cc shipped/uploader.cc shipped/maintenance.cc
+parley_library(parley_simulator
+  SOURCES
+    checkers/consensus_checker.cc checkers/history_checker.cc checkers/log_checker.cc
+    checkers/state_hash_reader.cc
+    cluster/file_checker.cc cluster/simulated_clients.cc cluster/simulated_cluster.cc
+    cluster/simulated_operator.cc cluster/uploader.cc
+    environment/scheduler.cc environment/simulated_network.cc environment/sqlite_disk.cc
+    faults/nemesis.cc faults/old_copy_restorer.cc
+    node/blob_runner.cc node/process_run.cc node/simulated_node.cc
+    scenarios/failover.cc scenarios/planned_maintenance.cc scenarios/random_fault_run.cc
+    scenarios/seed_runner.cc scenarios/snapshot_crash.cc
   DEPENDS parley_node parley_sim_disk SQLiteCpp SQLite::SQLite3 fmt::fmt spdlog::spdlog)
 
-parley_program(parley_sim SOURCES main.cc DEPENDS parley_sim_shipped CLI11::CLI11 fmt::fmt)
+parley_program(parley_sim SOURCES main.cc DEPENDS parley_simulator CLI11::CLI11 fmt::fmt)

@@ -14,7 +14,7 @@
 #include <string_view>
 #include <utility>
 
-#include "sim/shipped/soak.h"
+#include "sim/scenarios/seed_runner.h"
 
 namespace parley::sim {
 namespace {

@@ -2,8 +2,8 @@
 
 #include <cstdlib>
 
-#include "tls/codes.h"
-#include "tls/folder.h"
+#include "tls/certificate_files.h"
+#include "tls/join_token.h"
 
 namespace parley::tls {
 

@@ -14,9 +14,9 @@
 #include <string_view>
 #include <vector>
 
-#include "tls/authority.h"
+#include "tls/certificate_authority.h"
 #include "tls/context.h"
-#include "tls/verify.h"
+#include "tls/verify_chain.h"
 
 namespace parley::tls {
 

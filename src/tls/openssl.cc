@@ -11,7 +11,7 @@
 #include <ctime>
 
 #include "base/ensure.h"
-#include "base/text_list.h"
+#include "base/text/trim_and_split.h"
 
 namespace parley::tls {
 namespace {

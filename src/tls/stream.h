@@ -9,7 +9,7 @@
 #include <string>
 #include <string_view>
 
-#include "base/moved.h"
+#include "base/net/io_result.h"
 #include "tls/context.h"
 
 struct ssl_st;  // NOLINT(readability-identifier-naming): OpenSSL's name

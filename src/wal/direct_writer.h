@@ -13,7 +13,7 @@
 #include <utility>
 #include <vector>
 
-#include "base/descriptor.h"
+#include "base/os/file_descriptor.h"
 
 namespace parley::wal {
 

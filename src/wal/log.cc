@@ -12,9 +12,9 @@
 #include "base/ensure.h"
 #include "raft/codec.h"
 #include "wal/log_index.h"
-#include "wal/record.h"
-#include "wal/recovery.h"
-#include "wal/segment.h"
+#include "wal/record_format.h"
+#include "wal/segment_allocator.h"
+#include "wal/torn_tail_recovery.h"
 
 namespace parley::wal {
 namespace {

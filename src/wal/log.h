@@ -14,7 +14,7 @@
 #include <string>
 #include <vector>
 
-#include "raft/stored_places.h"
+#include "raft/policy/durable_positions.h"
 #include "raft/types.h"
 #include "wal/file_system.h"
 

@@ -12,7 +12,7 @@
 
 #include "raft/types.h"
 #include "wal/log.h"
-#include "wal/record.h"
+#include "wal/record_format.h"
 
 namespace parley::wal {
 

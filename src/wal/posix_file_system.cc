@@ -13,7 +13,7 @@
 #include <system_error>
 #include <utility>
 
-#include "base/descriptor.h"
+#include "base/os/file_descriptor.h"
 #include "wal/direct_writer.h"
 #include "wal/file_system.h"
 

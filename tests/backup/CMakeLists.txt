@@ -1,1 +1,1 @@
-parley_test(backup_format_test SOURCES format_test.cc DEPENDS parley_backup)
+parley_test(backup_format_test SOURCES backup_format_test.cc DEPENDS parley_backup)

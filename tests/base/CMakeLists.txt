@@ -1,1 +1,6 @@
-parley_test(base_test SOURCES address_test.cc bounded_queue_test.cc closest_name_test.cc crc32c_test.cc listening_test.cc parker_test.cc text_list_test.cc uuid7_test.cc ensure_test.cc host_finder_test.cc web_address_test.cc plain_text_test.cc DEPENDS parley_base)
+parley_test(base_test
+  SOURCES
+    address_test.cc bounded_queue_test.cc closest_name_test.cc crc32c_test.cc ensure_test.cc
+    host_resolver_test.cc listen_address_test.cc normalize_text_test.cc parker_test.cc request_id_test.cc
+    trim_and_split_test.cc web_address_test.cc
+  DEPENDS parley_base)

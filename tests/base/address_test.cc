@@ -1,5 +1,5 @@
 // Tests parsing and formatting of HOST:PORT addresses, including the error messages for common mistakes.
-#include "base/address.h"
+#include "base/net/address.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

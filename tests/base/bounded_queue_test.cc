@@ -1,5 +1,5 @@
 // Tests BoundedQueue when it is full, empty or closed.
-#include "base/bounded_queue.h"
+#include "base/threads/bounded_queue.h"
 
 #include <gtest/gtest.h>
 

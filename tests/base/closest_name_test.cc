@@ -1,5 +1,5 @@
 // Tests the "did you mean" suggestions for mistyped commands and flags.
-#include "base/closest_name.h"
+#include "base/text/closest_name.h"
 
 #include <gtest/gtest.h>
 

@@ -1,5 +1,5 @@
 // Tests Parker, with which one thread sleeps until another wakes it.
-#include "base/parker.h"
+#include "base/threads/parker.h"
 
 #include <gtest/gtest.h>
 

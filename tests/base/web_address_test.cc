@@ -1,6 +1,6 @@
 // Tests parsing and formatting of the address at which browsers reach a node, as it appears in flags and
 // announcements.
-#include "base/web_address.h"
+#include "base/net/web_address.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

@@ -1,1 +1,1 @@
-parley_test(blobs_test SOURCES simulated_cluster.cc keeper_test.cc simulation_test.cc DEPENDS parley_blobs parley_sim_shipped)
+parley_test(blobs_test SOURCES simulated_blob_cluster.cc blob_service_test.cc random_faults_test.cc DEPENDS parley_blobs parley_simulator)

@@ -11,9 +11,9 @@
 #include <fstream>
 #include <thread>
 
-#include "tests/chat/chat_world.h"
+#include "tests/chat/chat_harness.h"
 #include "tests/chat/fault_vfs.h"
-#include "tests/chat/script.h"
+#include "tests/chat/random_workload.h"
 
 namespace parley::chat {
 namespace {

@@ -4,8 +4,8 @@
 #include <algorithm>
 #include <set>
 
-#include "tests/chat/chat_world.h"
-#include "tests/chat/script.h"
+#include "tests/chat/chat_harness.h"
+#include "tests/chat/random_workload.h"
 
 namespace parley::chat {
 namespace {

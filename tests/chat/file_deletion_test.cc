@@ -6,8 +6,8 @@
 #include <tuple>
 #include <vector>
 
-#include "chat/search_index.h"
-#include "tests/chat/chat_world.h"
+#include "chat/search/search_index.h"
+#include "tests/chat/chat_harness.h"
 
 namespace parley::chat {
 namespace {

@@ -1,8 +1,8 @@
 // Tests the state machine's records of files: chunks, quotas, read permissions and expiry.
 #include <gmock/gmock.h>
 
-#include "chat/folding.h"
-#include "tests/chat/chat_world.h"
+#include "chat/model/text_normalization.h"
+#include "tests/chat/chat_harness.h"
 
 namespace parley::chat {
 namespace {

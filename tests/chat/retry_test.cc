@@ -3,8 +3,8 @@
 #include <gmock/gmock.h>
 
 #include "base/limits.h"
-#include "chat/errors.h"
-#include "tests/chat/chat_world.h"
+#include "chat/model/errors.h"
+#include "tests/chat/chat_harness.h"
 
 namespace parley::chat {
 namespace {

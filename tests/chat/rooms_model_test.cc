@@ -7,8 +7,8 @@
 #include <random>
 #include <set>
 
-#include "chat/search_index.h"
-#include "tests/chat/chat_world.h"
+#include "chat/search/search_index.h"
+#include "tests/chat/chat_harness.h"
 
 namespace parley::chat {
 namespace {

@@ -5,10 +5,10 @@
 #include <filesystem>
 #include <fstream>
 
-#include "chat/folding.h"
-#include "chat/names.h"
-#include "chat/search_index.h"
-#include "tests/chat/chat_world.h"
+#include "chat/model/account_names.h"
+#include "chat/model/text_normalization.h"
+#include "chat/search/search_index.h"
+#include "tests/chat/chat_harness.h"
 
 namespace parley::chat {
 namespace {

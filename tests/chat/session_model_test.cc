@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "base/limits.h"
-#include "tests/chat/chat_world.h"
+#include "tests/chat/chat_harness.h"
 
 namespace parley::chat {
 namespace {

@@ -9,10 +9,10 @@
 #include <string>
 #include <vector>
 
-#include "chat/state_inspection.h"
-#include "tests/chat/chat_world.h"
+#include "chat/integrity/state_inspection.h"
+#include "tests/chat/chat_harness.h"
 #include "tests/chat/fault_vfs.h"
-#include "tests/chat/script.h"
+#include "tests/chat/random_workload.h"
 
 namespace parley::chat {
 namespace {

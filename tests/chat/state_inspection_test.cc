@@ -9,8 +9,8 @@
 #include <stop_token>
 #include <string>
 
-#include "chat/state_inspection.h"
-#include "tests/chat/chat_world.h"
+#include "chat/integrity/state_inspection.h"
+#include "tests/chat/chat_harness.h"
 
 namespace parley::chat {
 namespace {

@@ -8,8 +8,8 @@
 #include <vector>
 
 #include "base/limits.h"
-#include "tests/chat/chat_world.h"
-#include "tests/chat/statement_listener.h"
+#include "tests/chat/chat_harness.h"
+#include "tests/chat/statement_tracer.h"
 
 namespace parley::chat {
 namespace {

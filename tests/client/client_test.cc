@@ -17,7 +17,7 @@
 #include <vector>
 
 #include "base/limits.h"
-#include "base/uuid7.h"
+#include "base/request_id.h"
 #include "tests/client/scripted_server.h"
 #include "tests/support/wait_until.h"
 

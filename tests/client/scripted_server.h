@@ -9,7 +9,7 @@
 #include <memory>
 #include <string>
 
-#include "base/address.h"
+#include "base/net/address.h"
 #include "parley/v1/api.grpc.pb.h"
 
 namespace parley::testing {

@@ -13,11 +13,11 @@
 #include <string>
 #include <utility>
 
-#include "base/local_socket.h"
-#include "client/admin.h"
+#include "base/net/unix_socket.h"
+#include "client/admin_client.h"
 #include "gateway/admin_socket.h"
 #include "gateway/gateway.h"
-#include "gateway/metrics.h"
+#include "gateway/monitoring/metrics.h"
 #include "parley/v1/api.grpc.pb.h"
 #include "tests/service/api.h"
 

@@ -10,7 +10,7 @@
 #include <string_view>
 
 #include "gateway/gateway.h"
-#include "gateway/metrics.h"
+#include "gateway/monitoring/metrics.h"
 #include "tests/gateway/http_connection.h"
 #include "tests/service/api.h"
 #include "tests/support/wait_until.h"

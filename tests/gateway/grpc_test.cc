@@ -16,11 +16,11 @@
 
 #include "base/limits.h"
 #include "gateway/gateway.h"
-#include "gateway/metrics.h"
+#include "gateway/monitoring/metrics.h"
 #include "parley/internal/v1/grpc_health.grpc.pb.h"
 #include "parley/v1/api.grpc.pb.h"
-#include "service/error_codec.h"
-#include "tests/gateway/reflection_talk.h"
+#include "service/encoding/error_codec.h"
+#include "tests/gateway/grpc_bidi_stream.h"
 #include "tests/service/api.h"
 #include "tests/support/wait_until.h"
 

@@ -24,10 +24,10 @@
 #include <utility>
 #include <vector>
 
-#include "gateway/loop.h"
-#include "gateway/peer_transport.h"
-#include "node/peer_codec.h"
-#include "tests/gateway/reflection_talk.h"
+#include "gateway/net/event_loop.h"
+#include "gateway/peer/peer_transport.h"
+#include "node/peer/peer_codec.h"
+#include "tests/gateway/grpc_bidi_stream.h"
 #include "tests/support/wait_until.h"
 
 namespace parley::test {

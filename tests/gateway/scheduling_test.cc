@@ -8,12 +8,12 @@
 #include <future>
 #include <string>
 
-#include "gateway/callee.h"
-#include "gateway/event_encoder.h"
-#include "gateway/fair_queue.h"
-#include "gateway/loop.h"
-#include "gateway/recent_maximum.h"
-#include "gateway/worker_pool.h"
+#include "gateway/net/event_loop.h"
+#include "gateway/net/fair_queue.h"
+#include "gateway/net/recent_maximum.h"
+#include "gateway/net/worker_pool.h"
+#include "gateway/rpc/event_encoder.h"
+#include "gateway/rpc/rpc_method.h"
 #include "parley/v1/api.pb.h"
 #include "tests/support/wait_until.h"
 

@@ -29,7 +29,7 @@ ALLOWED = {
     "sim": {"base", "raft", "wal", "chat", "blobs", "node"},
     "parleyd": {"base", "raft", "wal", "chat", "backup", "blobs", "node", "service", "gateway", "tls"},
     "load": {"base", "client", "tls"},
-    "parley": {"base", "backup", "client", "load", "tls"},
+    "cli": {"base", "backup", "client", "load", "tls"},
 }
 
 SQLITE = r"sqlite3\.h|sqlite3ext\.h|SQLiteCpp/.*"
@@ -51,7 +51,7 @@ FORBIDDEN = {
     "parleyd": SQLITE + "|" + GRPC,
     "client": SQLITE,
     "load": SQLITE,
-    "parley": SQLITE,
+    "cli": SQLITE,
 }
 
 GENERATED = r"parley/(internal/)?v1/.*\.pb\.h"
@@ -90,7 +90,7 @@ class Tree:
 
     def own_problems(self, file, layer, kind, name):
         if re.fullmatch(GENERATED, name):
-            return  # of proto/parley, not of src/parley
+            return  # generated from proto/
         target = name.split("/")[0]
         if target in ALLOWED and (self.src / target).is_dir() and "/" in name:
             if target != layer and target not in ALLOWED[layer]:
@@ -120,7 +120,7 @@ def self_check():
         "node/node.h": '#include "chat/state.h"\n#include "raft/core.h"\n',
         "gateway/calls.cc": '#include "node/node.h"\n#include <boost/asio.hpp>\n#include "parley/v1/api.pb.h"\n',
         "client/client.h": '#include "base/ids.h"\n#include "parley/v1/api.pb.h"\n',
-        "parley/main.cc": '#include "client/client.h"\n#include "parley/v1/api.pb.h"\n',
+        "cli/main.cc": '#include "client/client.h"\n#include "parley/v1/api.pb.h"\n',
     }
     planted = [
         ("base/bad.h", '#include "raft/core.h"'),
@@ -130,7 +130,7 @@ def self_check():
         ("chat/bad.cc", '#include "raft/core.h"'),
         ("chat/bad.cc", "#include <grpcpp/server.h>"),
         ("client/bad.cc", '#include "node/node.h"'),
-        ("client/bad.cc", '#include "parley/main.h"'),
+        ("client/bad.cc", '#include "cli/main.h"'),
         ("gateway/bad.cc", "#include <SQLiteCpp/Database.h>"),
         ("gateway/bad.cc", '#include "core.h"'),
         ("gateway/bad.cc", "#include <grpcpp/server.h>"),

@@ -3,7 +3,7 @@
 
 #include <gtest/gtest.h>
 
-#include "base/metric_text.h"
+#include "base/text/prometheus_text.h"
 
 namespace parley::load {
 namespace {

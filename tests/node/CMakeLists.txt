@@ -1,24 +1,35 @@
-parley_library(node_test_cluster SOURCES cluster.cc failing_vfs.cc load.cc stalling_disk.cc
+parley_library(node_test_cluster
+  SOURCES
+    support/failing_vfs.cc support/in_memory_transport.cc support/stalling_disk.cc support/test_cluster.cc
+    support/write_load.cc
   DEPENDS parley_node GTest::gtest SQLite::SQLite3)
 target_include_directories(node_test_cluster PUBLIC ${PROJECT_SOURCE_DIR})
 
-parley_test(node_peer_codec_test SOURCES peer_codec_test.cc DEPENDS parley_node)
+parley_test(node_peer_codec_test SOURCES peer/peer_codec_test.cc DEPENDS parley_node)
 parley_test(node_parts_test
-  SOURCES call_router_test.cc call_server_test.cc cluster_clock_test.cc core_inbox_test.cc core_loop_test.cc folder_refusals_test.cc founding_test.cc
-    house_pace_test.cc join_test.cc log_jobs_test.cc log_keeper_test.cc processes_test.cc raft_log_test.cc read_router_test.cc space_test.cc snapshot_parts_test.cc snapshot_taker_test.cc state_verdict_test.cc write_router_test.cc batch_pace_test.cc
-    purge_schedule_test.cc
-  DEPENDS parley_node parley_sim_disk)
-parley_test(node_applier_test SOURCES applier_test.cc reader_pool_test.cc DEPENDS node_test_cluster SQLiteCpp)
-parley_test(node_snapshot_test SOURCES snapshot_test.cc DEPENDS node_test_cluster)
-parley_test(node_state_comparison_test SOURCES state_comparison_test.cc DEPENDS node_test_cluster SQLiteCpp)
-parley_test(node_membership_test SOURCES membership_test.cc DEPENDS node_test_cluster)
-parley_test(node_cluster_test SOURCES cluster_test.cc DEPENDS node_test_cluster)
-parley_test(node_files_test SOURCES files_test.cc DEPENDS node_test_cluster)
-parley_test(node_full_disk_test SOURCES full_disk_test.cc DEPENDS node_test_cluster)
-parley_test(node_broken_state_test SOURCES broken_state_test.cc DEPENDS node_test_cluster)
-parley_test(node_full_queues_test SOURCES full_queues_test.cc DEPENDS node_test_cluster)
-parley_test(node_replica_test SOURCES replica_test.cc DEPENDS node_test_cluster)
-parley_test(node_wrong_state_test SOURCES wrong_state_test.cc DEPENDS node_test_cluster)
-parley_test(node_watch_test SOURCES watch_test.cc DEPENDS node_test_cluster)
-parley_test(node_watch_resume_test SOURCES watch_resume_test.cc DEPENDS node_test_cluster chat_world)
-parley_test(node_failover_test SOURCES failover_test.cc DEPENDS node_test_cluster TIMEOUT 240)
+  SOURCES
+    apply/search_purge_schedule_test.cc apply/state_verdict_test.cc
+    core/core_inbox_test.cc core/core_loop_test.cc core/maintenance_throttle_test.cc
+    log/cluster_clock_test.cc log/raft_log_test.cc
+    membership/bootstrap_and_admission_test.cc membership/duplicate_process_guard_test.cc
+    membership/join_address_test.cc
+    requests/call_forwarding_test.cc requests/forwarded_call_server_test.cc requests/group_commit_test.cc
+    requests/read_barrier_test.cc requests/write_forwarding_test.cc
+    snapshot/log_compactor_test.cc snapshot/snapshot_lossy_transfer_test.cc
+    snapshot/snapshot_sender_receiver_test.cc
+    storage/data_folder_checks_test.cc storage/disk_quota_test.cc storage/log_write_queue_test.cc
+  DEPENDS node_test_cluster parley_sim_disk)
+parley_test(node_applier_test SOURCES apply/applier_test.cc apply/reader_pool_test.cc DEPENDS node_test_cluster SQLiteCpp)
+parley_test(node_snapshot_test SOURCES snapshot/snapshot_install_test.cc DEPENDS node_test_cluster)
+parley_test(node_state_comparison_test SOURCES apply/state_comparison_test.cc DEPENDS node_test_cluster SQLiteCpp)
+parley_test(node_membership_test SOURCES membership/membership_change_test.cc DEPENDS node_test_cluster)
+parley_test(node_cluster_test SOURCES cluster/basic_cluster_test.cc DEPENDS node_test_cluster)
+parley_test(node_files_test SOURCES cluster/files_search_backup_test.cc DEPENDS node_test_cluster)
+parley_test(node_full_disk_test SOURCES storage/full_disk_test.cc DEPENDS node_test_cluster)
+parley_test(node_broken_state_test SOURCES cluster/broken_state_test.cc DEPENDS node_test_cluster)
+parley_test(node_full_queues_test SOURCES cluster/full_queues_test.cc DEPENDS node_test_cluster)
+parley_test(node_replica_test SOURCES cluster/replica_test.cc DEPENDS node_test_cluster)
+parley_test(node_wrong_state_test SOURCES storage/mismatched_state_test.cc DEPENDS node_test_cluster)
+parley_test(node_watch_test SOURCES watch/watch_test.cc DEPENDS node_test_cluster)
+parley_test(node_watch_resume_test SOURCES watch/watch_resume_test.cc DEPENDS node_test_cluster chat_world)
+parley_test(node_failover_test SOURCES cluster/failover_test.cc DEPENDS node_test_cluster TIMEOUT 240)

@@ -2,7 +2,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "base/listening.h"
+#include "base/net/listen_address.h"
 #include "parleyd/options.h"
 
 namespace parley::parleyd {

@@ -1,7 +1,7 @@
 # Test suites that start real parleyd processes. Each suite is a separate program, so that ctest reports it separately and
 # gives it its own timeout.
 add_library(parley_process_fixture STATIC
-  account_cases.cc api_under_test.cc cluster.cc connect_api.cc doc_session.cc faulty_proxy.cc members.cc message_cases.cc team_case.cc network.cc node_faults.cc person.cc process.cc raw_api.cc small_disk.cc talk.cc)
+  api_cases/account_cases.cc api_cases/api_under_test.cc support/cluster.cc api_cases/connect_api.cc support/doc_examples.cc support/faulty_proxy.cc support/membership_helpers.cc api_cases/message_cases.cc api_cases/team_case.cc support/namespace_network.cc support/node_faults.cc api_cases/test_user.cc support/process.cc support/raw_api.cc support/small_disk.cc support/send_workload.cc)
 target_include_directories(parley_process_fixture PUBLIC ${PROJECT_SOURCE_DIR})
 target_link_libraries(parley_process_fixture PUBLIC
   parley_options parley_client parley_cli_runner parley_http_connection PkgConfig::sodium fmt::fmt GTest::gmock GTest::gtest)

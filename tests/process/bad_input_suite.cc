@@ -19,8 +19,8 @@
 
 #include "base/limits.h"
 #include "client/grpc_error.h"
-#include "tests/process/cluster.h"
-#include "tests/process/talk.h"
+#include "tests/process/support/cluster.h"
+#include "tests/process/support/send_workload.h"
 
 namespace parley::testing {
 namespace {

@@ -13,10 +13,10 @@
 #include <string>
 #include <vector>
 
-#include "tests/parley/cli_runner.h"
-#include "tests/parley/json.h"
-#include "tests/process/cluster.h"
-#include "tests/process/process.h"
+#include "tests/cli/cli_runner.h"
+#include "tests/cli/json_checks.h"
+#include "tests/process/support/cluster.h"
+#include "tests/process/support/process.h"
 #include "tests/support/wait_until.h"
 
 namespace parley::testing {

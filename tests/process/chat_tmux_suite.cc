@@ -7,9 +7,9 @@
 #include <csignal>
 #include <string>
 
-#include "tests/parley/cli_runner.h"
-#include "tests/parley/tmux.h"
-#include "tests/process/cluster.h"
+#include "tests/cli/cli_runner.h"
+#include "tests/cli/tmux.h"
+#include "tests/process/support/cluster.h"
 
 namespace parley::testing {
 namespace {

@@ -12,9 +12,9 @@
 #include <vector>
 
 #include "parley/v1/api.pb.h"
-#include "tests/parley/cli_runner.h"
-#include "tests/process/cluster.h"
-#include "tests/process/faulty_proxy.h"
+#include "tests/cli/cli_runner.h"
+#include "tests/process/support/cluster.h"
+#include "tests/process/support/faulty_proxy.h"
 #include "tests/support/wait_until.h"
 
 namespace parley::testing {

@@ -12,8 +12,8 @@
 #include <vector>
 
 #include "base/ensure.h"
-#include "tests/process/cluster.h"
-#include "tests/process/cost_page.h"
+#include "tests/process/support/cluster.h"
+#include "tests/process/support/cost_counters.h"
 #include "tests/support/wait_until.h"
 
 namespace parley::testing {

@@ -1,5 +1,5 @@
 // An LD_PRELOAD library that counts a node's allocations, socket and file calls, and sent frames. The counts
-// go to the shared memory that cost_page.h describes.
+// go to the shared memory that cost_counters.h describes.
 #include <dlfcn.h>
 #include <fcntl.h>
 #include <pthread.h>
@@ -13,7 +13,7 @@
 #include <cstdlib>
 #include <string_view>
 
-#include "tests/process/cost_page.h"
+#include "tests/process/support/cost_counters.h"
 
 namespace {
 

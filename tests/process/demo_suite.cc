@@ -14,10 +14,10 @@
 #include <string>
 #include <vector>
 
-#include "tests/parley/cli_runner.h"
-#include "tests/parley/tmux.h"
-#include "tests/process/cluster.h"
-#include "tests/process/process.h"
+#include "tests/cli/cli_runner.h"
+#include "tests/cli/tmux.h"
+#include "tests/process/support/cluster.h"
+#include "tests/process/support/process.h"
 #include "tests/support/wait_until.h"
 
 namespace parley::testing {

@@ -22,8 +22,8 @@
 #include <vector>
 
 #include "base/ensure.h"
-#include "tests/parley/cli_runner.h"
-#include "tests/process/process.h"
+#include "tests/cli/cli_runner.h"
+#include "tests/process/support/process.h"
 #include "tests/support/wait_until.h"
 
 namespace parley::testing {

@@ -12,10 +12,10 @@
 #include <thread>
 #include <vector>
 
-#include "tests/process/cluster.h"
-#include "tests/process/node_faults.h"
-#include "tests/process/small_disk.h"
-#include "tests/process/talk.h"
+#include "tests/process/support/cluster.h"
+#include "tests/process/support/node_faults.h"
+#include "tests/process/support/send_workload.h"
+#include "tests/process/support/small_disk.h"
 #include "tests/support/wait_until.h"
 
 namespace parley::testing {

@@ -15,9 +15,9 @@
 #include <vector>
 
 #include "base/ensure.h"
-#include "tests/parley/cli_runner.h"
-#include "tests/process/cluster.h"
-#include "tests/process/doc_session.h"
+#include "tests/cli/cli_runner.h"
+#include "tests/process/support/cluster.h"
+#include "tests/process/support/doc_examples.h"
 
 namespace parley::testing {
 namespace {

@@ -1,4 +1,4 @@
-// An LD_PRELOAD library that injects faults into one node, controlled through fault_page.h. It shifts the
+// An LD_PRELOAD library that injects faults into one node, controlled through fault_control.h. It shifts the
 // node's wall clock and makes syncs of its log fail or stall. To let a test simulate a power failure, it also
 // saves the previous content of each log page that was written but not yet synced.
 //
@@ -27,7 +27,7 @@
 #include <string>
 #include <string_view>
 
-#include "tests/process/fault_page.h"
+#include "tests/process/support/fault_control.h"
 
 namespace {
 

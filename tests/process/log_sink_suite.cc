@@ -15,8 +15,8 @@
 #include <vector>
 
 #include "base/ensure.h"
-#include "tests/process/cluster.h"
-#include "tests/process/talk.h"
+#include "tests/process/support/cluster.h"
+#include "tests/process/support/send_workload.h"
 #include "tests/support/wait_until.h"
 
 namespace parley::testing {

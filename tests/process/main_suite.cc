@@ -7,8 +7,8 @@
 #include <string>
 #include <tuple>
 
-#include "tests/process/cases.h"
-#include "tests/process/cluster.h"
+#include "tests/process/api_cases/api_cases.h"
+#include "tests/process/support/cluster.h"
 
 namespace parley::testing {
 namespace {

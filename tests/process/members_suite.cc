@@ -13,12 +13,12 @@
 #include <string>
 #include <vector>
 
-#include "tests/parley/cli_runner.h"
-#include "tests/process/cluster.h"
-#include "tests/process/members.h"
-#include "tests/process/process.h"
-#include "tests/process/talk.h"
-#include "tests/support/text_of.h"
+#include "tests/cli/cli_runner.h"
+#include "tests/process/support/cluster.h"
+#include "tests/process/support/membership_helpers.h"
+#include "tests/process/support/process.h"
+#include "tests/process/support/send_workload.h"
+#include "tests/support/read_file_or_empty.h"
 #include "tests/support/wait_until.h"
 
 namespace parley::testing {

@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "tests/client/scripted_server.h"
-#include "tests/process/talk.h"
+#include "tests/process/support/send_workload.h"
 
 namespace parley::testing {
 namespace {

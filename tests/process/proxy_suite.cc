@@ -16,7 +16,7 @@
 #include "base/ensure.h"
 #include "parley/v1/api.pb.h"
 #include "tests/gateway/http_connection.h"
-#include "tests/process/cluster.h"
+#include "tests/process/support/cluster.h"
 #include "tests/support/wait_until.h"
 
 namespace parley::testing {

@@ -15,11 +15,11 @@
 #include <string_view>
 #include <vector>
 
-#include "client/request_ids.h"
-#include "tests/process/case_checks.h"
-#include "tests/process/cluster.h"
-#include "tests/process/person.h"
-#include "tests/process/raw_api.h"
+#include "client/request_id_generator.h"
+#include "tests/process/api_cases/result_assertions.h"
+#include "tests/process/api_cases/test_user.h"
+#include "tests/process/support/cluster.h"
+#include "tests/process/support/raw_api.h"
 #include "tests/support/mutator.h"
 #include "tests/support/wait_until.h"
 

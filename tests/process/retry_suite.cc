@@ -18,11 +18,11 @@
 #include <vector>
 
 #include "client/client.h"
-#include "client/request_ids.h"
+#include "client/request_id_generator.h"
 #include "client/watch.h"
-#include "tests/process/cluster.h"
-#include "tests/process/faulty_proxy.h"
-#include "tests/process/talk.h"
+#include "tests/process/support/cluster.h"
+#include "tests/process/support/faulty_proxy.h"
+#include "tests/process/support/send_workload.h"
 #include "tests/support/wait_until.h"
 
 namespace parley::testing {

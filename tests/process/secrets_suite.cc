@@ -15,8 +15,8 @@
 #include <vector>
 
 #include "base/hex.h"
-#include "tests/process/cluster.h"
-#include "tests/process/person.h"
+#include "tests/process/api_cases/test_user.h"
+#include "tests/process/support/cluster.h"
 
 namespace parley::testing {
 namespace {

@@ -18,10 +18,10 @@
 #include <variant>
 #include <vector>
 
-#include "tests/parley/cli_runner.h"
-#include "tests/process/cluster.h"
-#include "tests/process/network.h"
-#include "tests/process/talk.h"
+#include "tests/cli/cli_runner.h"
+#include "tests/process/support/cluster.h"
+#include "tests/process/support/namespace_network.h"
+#include "tests/process/support/send_workload.h"
 #include "tests/support/wait_until.h"
 
 namespace parley::testing {

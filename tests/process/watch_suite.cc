@@ -18,10 +18,10 @@
 
 #include "client/watch.h"
 #include "parley/v1/api.grpc.pb.h"
-#include "tests/process/cluster.h"
-#include "tests/process/network.h"
-#include "tests/process/node_faults.h"
-#include "tests/process/talk.h"
+#include "tests/process/support/cluster.h"
+#include "tests/process/support/namespace_network.h"
+#include "tests/process/support/node_faults.h"
+#include "tests/process/support/send_workload.h"
 #include "tests/support/wait_until.h"
 
 namespace parley::testing {

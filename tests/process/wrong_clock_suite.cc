@@ -11,11 +11,11 @@
 #include <string>
 #include <vector>
 
-#include "base/uuid7.h"
-#include "client/request_ids.h"
-#include "tests/process/cluster.h"
-#include "tests/process/node_faults.h"
-#include "tests/process/talk.h"
+#include "base/request_id.h"
+#include "client/request_id_generator.h"
+#include "tests/process/support/cluster.h"
+#include "tests/process/support/node_faults.h"
+#include "tests/process/support/send_workload.h"
 #include "tests/support/wait_until.h"
 
 namespace parley::testing {

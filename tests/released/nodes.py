@@ -26,7 +26,7 @@ def wait_until(condition, what, patience_s=PATIENCE_S):
 
 
 def _free_ports():
-    """Out of a block that is this process's own, as tests/process/process.cc takes them."""
+    """Out of a block that is this process's own, as tests/process/support/process.cc takes them."""
     first, size, blocks = 12_000, 300, 60
     for attempt in range(blocks):
         block = (os.getpid() + attempt) % blocks

@@ -6,7 +6,7 @@
 #include <array>
 #include <utility>
 
-#include "base/uuid7.h"
+#include "base/request_id.h"
 
 namespace parley::test {
 

@@ -1,7 +1,7 @@
 // Tests BarrierReads against a node that completes reads only on demand. Every caller must get a response,
 // and a caller with a long deadline must succeed even if it shares a read with callers whose deadlines
 // expire.
-#include "service/barrier_reads.h"
+#include "service/limits/barrier_reads.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

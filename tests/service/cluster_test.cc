@@ -10,10 +10,10 @@
 #include <string>
 #include <utility>
 
-#include "chat/format_limits.h"
-#include "chat/token.h"
-#include "tests/node/cluster.h"
-#include "tests/node/failing_vfs.h"
+#include "chat/model/format_limits.h"
+#include "chat/model/session_token.h"
+#include "tests/node/support/failing_vfs.h"
+#include "tests/node/support/test_cluster.h"
 #include "tests/service/api.h"
 #include "tests/support/wait_until.h"
 

@@ -13,7 +13,7 @@
 #include <vector>
 
 #include "chat/state_machine.h"
-#include "node/chat_node.h"
+#include "node/api/chat_node.h"
 #include "tests/service/memory_blobs.h"
 
 namespace parley::test {

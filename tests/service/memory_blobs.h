@@ -4,7 +4,7 @@
 
 #include <map>
 
-#include "node/chat_node.h"
+#include "node/api/chat_node.h"
 
 namespace parley::test {
 

@@ -8,8 +8,8 @@
 #include <vector>
 
 #include "base/limits.h"
-#include "service/answer.h"
-#include "service/error_codec.h"
+#include "service/encoding/error_codec.h"
+#include "service/limits/response_budget.h"
 #include "service/outbox.h"
 #include "tests/service/api.h"
 

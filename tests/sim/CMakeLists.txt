@@ -1,4 +1,7 @@
-parley_test(sim_test SOURCES failover_test.cc late_node_test.cc scheduler_test.cc shipped_test.cc sqlite_disk_test.cc DEPENDS parley_sim_shipped LABELS sim TIMEOUT 300)
+parley_test(sim_test
+  SOURCES
+    failover_test.cc scheduler_test.cc simulation_test.cc snapshot_crash_test.cc sqlite_disk_test.cc
+  DEPENDS parley_simulator LABELS sim TIMEOUT 300)
 
 find_package(Python3 REQUIRED COMPONENTS Interpreter)
 parley_register_test(sim_plants_apply_test

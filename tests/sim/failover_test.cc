@@ -1,6 +1,6 @@
 // Tests in the simulator when a leader is replaced and how long that takes, after kills, disk stalls and full
 // disks (tests/scenarios.md, F7, J10, J11 and J19). Durations are in virtual microseconds.
-#include "sim/shipped/failover.h"
+#include "sim/scenarios/failover.h"
 
 #include <fmt/format.h>
 #include <gtest/gtest.h>
@@ -9,8 +9,8 @@
 #include <utility>
 #include <vector>
 
-#include "effort.h"
-#include "sim/random.h"
+#include "seed_count.h"
+#include "sim/environment/random.h"
 
 namespace parley::sim {
 namespace {

@@ -1,5 +1,5 @@
 // Tests the simulator's event scheduler and random number generator, which make its runs repeatable.
-#include "sim/scheduler.h"
+#include "sim/environment/scheduler.h"
 
 #include <gtest/gtest.h>
 

@@ -1,6 +1,6 @@
 // Tests SQLite on the simulator's disk. Killing the process loses no committed transaction, a power failure
 // loses no checkpointed transaction, and a full disk rejects writes.
-#include "sim/shipped/sqlite_disk.h"
+#include "sim/environment/sqlite_disk.h"
 
 #include <SQLiteCpp/Database.h>
 #include <gtest/gtest.h>
@@ -8,7 +8,7 @@
 #include <memory>
 #include <string>
 
-#include "chat/sqlite.h"
+#include "chat/sqlite/sqlite.h"
 
 namespace parley::sim {
 namespace {

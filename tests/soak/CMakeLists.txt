@@ -1,9 +1,9 @@
 # Soak tests with real processes, run by `./dev soak members`, `faults` and `history`. A short version of each is also part
 # of the regular tests.
-add_library(parley_soak STATIC chat_model.cc crowd.cc damage.cc history.cc judge.cc run.cc)
+add_library(parley_soak STATIC support/chat_model.cc support/mixed_workload.cc support/file_corruption.cc support/history.cc support/history_checker.cc support/soak_run.cc)
 target_link_libraries(parley_soak PUBLIC parley_process_fixture)
 
-parley_test(soak_judge_test SOURCES judge_test.cc DEPENDS parley_soak)
+parley_test(soak_judge_test SOURCES history_checker_test.cc DEPENDS parley_soak)
 foreach(run members faults history)
   parley_test(${run}_soak SOURCES ${run}_soak.cc DEPENDS parley_soak LABELS process TIMEOUT 300)
 endforeach()

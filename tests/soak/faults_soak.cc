@@ -18,12 +18,12 @@
 #include <utility>
 #include <vector>
 
-#include "tests/process/cluster.h"
-#include "tests/process/members.h"
-#include "tests/process/network.h"
-#include "tests/process/node_faults.h"
-#include "tests/soak/damage.h"
-#include "tests/soak/run.h"
+#include "tests/process/support/cluster.h"
+#include "tests/process/support/membership_helpers.h"
+#include "tests/process/support/namespace_network.h"
+#include "tests/process/support/node_faults.h"
+#include "tests/soak/support/file_corruption.h"
+#include "tests/soak/support/soak_run.h"
 #include "tests/support/wait_until.h"
 
 namespace parley::testing {

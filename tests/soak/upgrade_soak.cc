@@ -9,10 +9,10 @@
 #include <string>
 
 #include "base/ensure.h"
-#include "tests/process/cluster.h"
-#include "tests/process/members.h"
-#include "tests/process/person.h"
-#include "tests/soak/run.h"
+#include "tests/process/api_cases/test_user.h"
+#include "tests/process/support/cluster.h"
+#include "tests/process/support/membership_helpers.h"
+#include "tests/soak/support/soak_run.h"
 #include "tests/support/wait_until.h"
 
 namespace parley::testing {

@@ -8,9 +8,9 @@
 #include <ctime>
 #include <random>
 
-#include "base/descriptor.h"
-#include "tests/parley/cli_runner.h"
-#include "tls/folder.h"
+#include "base/os/file_descriptor.h"
+#include "tests/cli/cli_runner.h"
+#include "tls/certificate_files.h"
 #include "tls/keyring.h"
 #include "tls/stream.h"
 

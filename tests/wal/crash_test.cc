@@ -11,7 +11,7 @@
 #include <string>
 
 #include "log_model.h"
-#include "wal/segment.h"
+#include "wal/segment_allocator.h"
 
 namespace parley::wal {
 namespace {

@@ -8,7 +8,7 @@
 #include <span>
 
 #include "log_model.h"
-#include "wal/record.h"
+#include "wal/record_format.h"
 
 namespace parley::wal {
 namespace {

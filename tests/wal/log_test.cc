@@ -17,7 +17,7 @@
 #include <utility>
 
 #include "log_testing.h"
-#include "wal/record.h"
+#include "wal/record_format.h"
 
 namespace parley::wal {
 namespace {

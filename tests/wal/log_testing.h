@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "raft/codec.h"
-#include "sim/faulty_file_system.h"
+#include "sim/environment/faulty_file_system.h"
 #include "wal/log.h"
 
 namespace parley::wal {

@@ -1,5 +1,5 @@
 // Splits a text into words as the node's search does, so that the app can highlight what the node matched.
-// src/chat/search_words.cc explains the rules. Both files are tested against tests/chat/search_words.tsv.
+// src/chat/search/search_words.cc explains the rules. Both files are tested against tests/chat/search_words.tsv.
 
 export interface SearchWord {
   readonly word: string;

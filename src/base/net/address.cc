@@ -1,0 +1,85 @@
+#include "base/net/address.h"
+
+#include <arpa/inet.h>
+#include <netinet/in.h>
+
+#include <algorithm>
+#include <charconv>
+
+namespace parley::base {
+namespace {
+
+std::unexpected<std::string> wrong(std::string_view text, std::string_view why) {
+  std::string message = "\"";
+  message.append(text)
+      .append("\" is not an address: ")
+      .append(why)
+      .append("; write HOST:PORT, as 192.0.2.7:7700");
+  return std::unexpected(std::move(message));
+}
+
+}  // namespace
+
+bool Address::is_loopback() const {
+  constexpr std::string_view kName = "localhost";
+  in6_addr v6{};
+  return host.starts_with("127.") ||
+         std::ranges::equal(host, kName,
+                            [](char c, char letter) { return c == letter || (c | ' ') == letter; }) ||
+         (::inet_pton(AF_INET6, host.c_str(), &v6) == 1 && IN6_IS_ADDR_LOOPBACK(&v6));
+}
+
+std::expected<Address, std::string> parse_address(std::string_view text, bool allow_port_0) {
+  if (text.find_first_of(" \t\r\n") != std::string_view::npos) {
+    return std::unexpected("there is a space in \"" + std::string(text) + "\"");
+  }
+  if (const auto scheme = text.find("://"); scheme != std::string_view::npos) {
+    std::string without(text.substr(scheme + 3));
+    while (without.ends_with('/')) {
+      without.pop_back();
+    }
+    const bool has_port = without.rfind(':') != std::string::npos && !without.ends_with(']');
+    return wrong(text, "it begins with a scheme; leave \"" + std::string(text.substr(0, scheme + 3)) +
+                           "\" out and write \"" + without + (has_port ? "" : ":PORT") + "\"");
+  }
+  if (text.empty()) {
+    return std::unexpected("an address is missing; write HOST:PORT, as 192.0.2.7:7700");
+  }
+  if (text.contains(';')) {
+    return std::unexpected("addresses are separated by commas, not by ;");
+  }
+  const auto colon = text.rfind(':');
+  const auto bracket = text.rfind(']');
+  if (colon == std::string_view::npos || (bracket != std::string_view::npos && bracket + 1 != colon)) {
+    return wrong(text, "the port is missing");
+  }
+  std::string_view host = text.substr(0, colon);
+  const std::string_view port_text = text.substr(colon + 1);
+  if (host.starts_with('[') && host.ends_with(']')) {
+    host = host.substr(1, host.size() - 2);
+  } else if (std::ranges::count(host, ':') == 1) {
+    return wrong(text, "there is one : too many");
+  } else if (host.contains(':')) {
+    return wrong(text, "an IPv6 host stands in brackets");
+  }
+  if (host.empty()) {
+    return wrong(text, "the host is missing");
+  }
+  if (const auto at = host.find_first_of("/@,="); at != std::string_view::npos) {
+    return wrong(text, std::string("no host has a \"") + host[at] + "\" in it");
+  }
+  unsigned port = 0;
+  const auto [end, errc] = std::from_chars(port_text.data(), port_text.data() + port_text.size(), port);
+  if (errc != std::errc() || end != port_text.data() + port_text.size() || port > 65535 ||
+      (port == 0 && !allow_port_0)) {
+    return wrong(text, "the port must be a number from 1 to 65535");
+  }
+  return Address{std::string(host), static_cast<std::uint16_t>(port)};
+}
+
+std::string to_string(const Address& address) {
+  const bool ipv6 = address.host.find(':') != std::string::npos;
+  return (ipv6 ? "[" + address.host + "]" : address.host) + ":" + std::to_string(address.port);
+}
+
+}  // namespace parley::base

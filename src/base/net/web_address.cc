@@ -1,0 +1,100 @@
+#include "base/net/web_address.h"
+
+#include <algorithm>
+
+namespace parley::base {
+namespace {
+
+constexpr std::size_t kMaxBytes = 255;  // The longest address that all parts of a cluster can pass on.
+
+std::uint16_t usual_port(WebScheme scheme) { return scheme == WebScheme::https ? 443 : 80; }
+WebScheme usual_scheme(std::uint16_t port) { return port == 443 ? WebScheme::https : WebScheme::http; }
+
+char lower(char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c; }
+
+bool is_alphanumeric(char c) { return (lower(c) >= 'a' && lower(c) <= 'z') || (c >= '0' && c <= '9'); }
+
+bool is_host(std::string_view host) {
+  return std::ranges::all_of(
+      host, [](char c) { return is_alphanumeric(c) || c == '.' || c == '-' || c == '_' || c == ':'; });
+}
+
+bool is_path(std::string_view path) {
+  return !path.contains("//") && !path.contains("/../") && !path.contains("/./") &&
+         std::ranges::all_of(
+             path, [](char c) { return is_alphanumeric(c) || std::string_view("/.-_~%+@").contains(c); });
+}
+
+std::unexpected<std::string> wrong(std::string_view text, const std::string& why) {
+  return std::unexpected("\"" + std::string(text) + "\": " + why);
+}
+
+}  // namespace
+
+std::expected<WebAddress, std::string> parse_web_address(std::string_view text) {
+  WebAddress address;
+  std::string_view authority = text;
+  const auto scheme_end = text.find("://");
+  if (scheme_end != std::string_view::npos) {
+    std::string scheme(text.substr(0, scheme_end));
+    std::ranges::transform(scheme, scheme.begin(), lower);
+    if (scheme != "http" && scheme != "https") {
+      return wrong(text, "browsers use http:// or https://");
+    }
+    address.scheme = scheme == "https" ? WebScheme::https : WebScheme::http;
+    authority.remove_prefix(scheme_end + 3);
+    const auto slash = std::min(authority.find('/'), authority.size());
+    address.path = authority.substr(slash);
+    authority = authority.substr(0, slash);
+    if (!address.path.ends_with('/')) {
+      address.path += '/';
+    }
+    if (!is_path(address.path)) {
+      return wrong(text, "only a plain path may follow the host, as in https://example.org/chat/");
+    }
+  }
+  const bool has_port = authority.rfind(':') != std::string_view::npos && !authority.ends_with(']');
+  if (!has_port && scheme_end == std::string_view::npos) {
+    return wrong(text, "write it as browsers do, https://" + std::string(text) + " or http://" +
+                           std::string(text) +
+                           (text.contains('/') ? "" : ", or with its port, " + std::string(text) + ":8080"));
+  }
+  auto at =
+      parse_address(has_port ? std::string(authority)
+                             : std::string(authority) + ":" + std::to_string(usual_port(address.scheme)));
+  if (!at) {
+    return std::unexpected(std::move(at).error());
+  }
+  if (!is_host(at->host)) {
+    const bool is_ascii = std::ranges::all_of(at->host, [](char c) { return c >= 0; });
+    return wrong(text, is_ascii
+                           ? "the host has a character that no host has"
+                           : "write the host as the network has it, with xn--; browsers show that as well");
+  }
+  if (text.size() > kMaxBytes) {
+    return wrong(text, "an address has at most " + std::to_string(kMaxBytes) + " bytes");
+  }
+  address.at = *std::move(at);
+  if (scheme_end == std::string_view::npos) {
+    address.scheme = usual_scheme(address.at.port);
+  }
+  return address;
+}
+
+std::string to_string(const WebAddress& address) {
+  const bool is_plain = address.path == "/" && address.scheme == usual_scheme(address.at.port);
+  return is_plain ? to_string(address.at) : url_of(address);
+}
+
+std::string origin_of(WebScheme scheme, const Address& at) {
+  std::string host = to_string(at);
+  if (at.port == usual_port(scheme)) {
+    host.resize(host.rfind(':'));
+  }
+  std::ranges::transform(host, host.begin(), lower);
+  return (scheme == WebScheme::https ? "https://" : "http://") + host;
+}
+
+std::string url_of(const WebAddress& address) { return origin_of(address.scheme, address.at) + address.path; }
+
+}  // namespace parley::base

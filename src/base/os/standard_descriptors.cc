@@ -1,0 +1,27 @@
+#include "base/os/standard_descriptors.h"
+
+#include <fcntl.h>
+#include <unistd.h>
+
+#include <initializer_list>
+
+namespace parley::base {
+
+void occupy_standard_files() {
+  for (const int file : {STDIN_FILENO, STDOUT_FILENO, STDERR_FILENO}) {
+    // A descriptor with FD_CLOEXEC cannot have been inherited across exec. It means that the stream was
+    // closed and that a library's initializer has taken its number, as gRPC's does when it tests for eventfd
+    // support.
+    const int flags = ::fcntl(file, F_GETFD);
+    if (flags >= 0 && (flags & FD_CLOEXEC) == 0) {
+      continue;
+    }
+    const int null = ::open("/dev/null", file == STDIN_FILENO ? O_WRONLY : O_RDONLY);
+    if (null >= 0 && null != file) {
+      ::dup2(null, file);
+      ::close(null);
+    }
+  }
+}
+
+}  // namespace parley::base

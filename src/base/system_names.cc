@@ -1,9 +1,0 @@
-#include "base/system_names.h"
-
-#include <cstdlib>
-
-namespace parley::base {
-
-void use_system_names() { ::setenv("GRPC_DNS_RESOLVER", "native", 0); }
-
-}  // namespace parley::base

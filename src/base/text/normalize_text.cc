@@ -1,0 +1,80 @@
+#include "base/text/normalize_text.h"
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+
+namespace parley::base {
+namespace {
+
+void append_utf8(std::string& out, std::uint32_t code_point) {
+  const auto add = [&out](std::uint32_t byte) { out.push_back(static_cast<char>(byte)); };
+  const auto add_rest = [&add, code_point](unsigned shift) { add(0x80U | ((code_point >> shift) & 0x3fU)); };
+  if (code_point < 0x80) {
+    return add(code_point);
+  }
+  if (code_point < 0x800) {
+    add(0xc0U | (code_point >> 6U));
+  } else if (code_point < 0x10000) {
+    add(0xe0U | (code_point >> 12U));
+    add_rest(6);
+  } else {
+    add(0xf0U | (code_point >> 18U));
+    add_rest(12);
+    add_rest(6);
+  }
+  add_rest(0);
+}
+
+// `bytes` excludes the byte order mark. Returns nullopt if the length is odd or a surrogate is unpaired.
+std::optional<std::string> utf8_of_utf16(std::string_view bytes, bool is_big_endian) {
+  const auto unit = [bytes, is_big_endian](std::size_t at) {
+    const std::uint32_t first = static_cast<std::uint8_t>(bytes[at]);
+    const std::uint32_t second = static_cast<std::uint8_t>(bytes[at + 1]);
+    return is_big_endian ? (first << 8U) | second : (second << 8U) | first;
+  };
+  if (bytes.size() % 2 != 0) {
+    return std::nullopt;
+  }
+  std::string out;
+  for (std::size_t at = 0; at < bytes.size(); at += 2) {
+    std::uint32_t code_point = unit(at);
+    if (code_point >= 0xd800 && code_point < 0xe000) {
+      const std::uint32_t low = at + 2 < bytes.size() ? unit(at + 2) : 0;
+      if (code_point >= 0xdc00 || low < 0xdc00 || low >= 0xe000) {
+        return std::nullopt;
+      }
+      code_point = 0x10000 + ((code_point - 0xd800) << 10U) + (low - 0xdc00);
+      at += 2;
+    }
+    append_utf8(out, code_point);
+  }
+  return out;
+}
+
+std::string with_plain_line_ends(std::string_view text) {
+  std::string out;
+  out.reserve(text.size());
+  for (std::size_t at = 0; at < text.size(); ++at) {
+    if (text[at] != '\r') {
+      out.push_back(text[at]);
+    } else if (at + 1 == text.size() || text[at + 1] != '\n') {
+      out.push_back('\n');
+    }
+  }
+  return out;
+}
+
+}  // namespace
+
+std::string plain_text(std::string_view bytes) {
+  const bool is_little_endian = bytes.starts_with("\xff\xfe");
+  if (is_little_endian || bytes.starts_with("\xfe\xff")) {
+    const auto text = utf8_of_utf16(bytes.substr(2), !is_little_endian);
+    return text ? with_plain_line_ends(*text) : std::string(bytes);
+  }
+  return with_plain_line_ends(bytes.starts_with(kByteOrderMark) ? bytes.substr(kByteOrderMark.size())
+                                                                : bytes);
+}
+
+}  // namespace parley::base

@@ -1,0 +1,84 @@
+// BlobService is the entry point to a node's blob storage (see docs/files.md). It connects the Store, the
+// Replicator, the Fetcher and the Scrubber, and handles the blob messages from other nodes.
+//
+// It is passive and has no sockets: it reaches everything except its disk through an Environment, and blocks
+// only on the disk. Used only on the blob thread, on which it also runs all callbacks.
+#pragma once
+
+#include <deque>
+#include <map>
+#include <optional>
+#include <string>
+
+#include "blobs/catch_up.h"
+#include "blobs/scrubber.h"
+#include "blobs/upload_quorum_replicator.h"
+
+namespace parley::blobs {
+
+class Keeper {
+ public:
+  Keeper(wal::FileSystem& files, const std::string& data_folder, Ports& ports)
+      : ports_(ports), store_(files, data_folder) {}
+
+  // Stores a blob whose hash is already in the log (rule 20). Succeeds once a majority of the voters has
+  // synced it.
+  void put(const Blob& blob, Time deadline, PutDone done) { spreader_.put(blob, deadline, std::move(done)); }
+  // Reads a blob from the local disk or, failing that, from another node. The returned bytes always match
+  // `hash`.
+  void get(const base::BlobHash& hash, Time deadline, GetDone done);
+  // Sends `request` to all members, including this node, and repeats it until they have finished their
+  // rounds. If the deadline comes first, `done` receives their progress so far.
+  void survey(const Check& check, Time deadline, SurveyDone done);
+  [[nodiscard]] Patrol& patrol() { return patrol_; }
+  // See CatchUp.
+  void begin_catch_up();
+  [[nodiscard]] bool is_behind() const { return catch_up_.is_behind(); }
+  // Checks whether the blob folder was emptied, which no message would announce. Returns whether the disk has
+  // space for more blobs.
+  [[nodiscard]] bool inspect_disk();
+
+  void on_message(base::NodeId from, const Message& message);
+  // Does pending work. Call it after every other method, and again at the time that it returns.
+  [[nodiscard]] Time step();
+
+ private:
+  // A ScrubRequest to all members, with the reports that have arrived so far.
+  struct Survey {
+    Check check;
+    Time deadline;
+    SurveyDone done;
+    Reports reports;
+    Time asks_at;
+  };
+  // The round that was started for a fresh ScrubRequest. A survey repeats its request until the round has
+  // finished, and all repetitions must refer to the same round.
+  struct FreshCheck {
+    base::NodeId from;
+    AskId ask;
+    RoundNumber round;
+  };
+
+  [[nodiscard]] base::Payload read(const base::BlobHash& hash);
+  [[nodiscard]] Report answer(base::NodeId from, AskId ask, const Check& check);
+  void survey_peers_for_catch_up();
+  void on_report(base::NodeId from, AskId ask, Survey& survey, const Report& report);
+  // Repeats the survey's request where necessary. Returns true if the survey has ended and `done` was called.
+  [[nodiscard]] bool go_on(AskId ask, Survey& survey);
+
+  Ports& ports_;
+  Store store_;
+  Spreader spreader_{store_, ports_};
+  Finder finder_{store_, ports_};
+  Patrol patrol_{store_, finder_, ports_};
+  CatchUp catch_up_{patrol_};
+  std::map<AskId, Survey> surveys_;
+  AskId catch_up_survey_;                // The key in surveys_ of the catch-up's survey, if any.
+  std::deque<FreshCheck> fresh_checks_;  // The most recent ones, oldest first.
+  // A fresh survey that reached its deadline while a node was still scanning. A retry soon afterwards reuses
+  // its id, and so continues the same rounds. Otherwise no retry could succeed if a store takes long to scan.
+  AskId unfinished_survey_;
+  Time resumable_until_;
+};
+
+}  // namespace parley::blobs

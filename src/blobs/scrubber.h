@@ -1,0 +1,116 @@
+// Scrubber makes the local blob store agree with the state. It works in rounds. A round goes through all
+// buckets, a few at a time, and does the following for each group of buckets:
+//
+// 1. It gets the blobs that the state references, with a linearizable read.
+// 2. It deletes the blobs that are not referenced (rule 21).
+// 3. It verifies the contents of some blobs: all of them if that was requested, and otherwise those that are
+//    known to be damaged and, every 30 minutes, those of one bucket.
+// 4. It fetches missing and damaged blobs from other nodes.
+//
+// The scrubber stores nothing across restarts. Passive. Used only on the blob thread.
+#pragma once
+
+#include <optional>
+#include <vector>
+
+#include "blobs/fetcher.h"
+
+namespace parley::blobs {
+
+// Numbers the rounds of one process run, starting at 1.
+using RoundNumber = base::StrongId<struct RoundNumberTag>;
+
+class Patrol {
+ public:
+  Patrol(Store& store, Finder& finder, Ports& ports) : store_(store), finder_(finder), ports_(ports) {}
+
+  // Schedules a round, because the state and the store may differ. Before the first call, rounds run only on
+  // explicit request.
+  void notice();
+  // Call this when a node connects or disconnects. A scheduled round then starts without the usual pause.
+  void hurry() { is_hurried_ = true; }
+  // Suspends or resumes the deletion of unreferenced blobs, for example during a backup.
+  void hold(bool is_held);
+  // Returns the report of a finished round that satisfies `request`. If there is none, schedules such a round
+  // and returns the progress of the running round.
+  [[nodiscard]] Report report(const Check& check);
+  // The number of blobs that the last round could not repair. During a round, it is an estimate of how many
+  // blobs remain to be fetched.
+  [[nodiscard]] std::uint64_t lacking() const;
+
+  // Makes the next round begin without the usual pause, and returns that round's number.
+  [[nodiscard]] RoundNumber request_round();
+  [[nodiscard]] bool has_finished(RoundNumber round) const { return finished_ >= round; }
+  // Returns the result of `round` or of a later round. Until there is one, returns the running round's
+  // progress.
+  [[nodiscard]] Report report_of(RoundNumber round) const;
+  // Whether a node has connected or disconnected since the latest round began.
+  [[nodiscard]] bool have_links_changed() const { return is_hurried_; }
+  // Whether the running round has found a source for blobs that this node has lacked for a while. Fetching a
+  // blob that was uploaded a moment ago is normal replication lag, and does not count.
+  [[nodiscard]] bool is_refilling() const { return round_ && round_->is_refilling; }
+  // Requests a round if the store's folder was emptied while this process ran.
+  void check_folder();
+
+  // Receives the result of Environment::read_referenced_blobs(), which is nullopt if the read failed.
+  void on_named(const std::optional<base::NamedBlobs>& named);
+  // Reads or removes at most a few blobs, so that other requests do not wait for a whole round.
+  void step();
+  [[nodiscard]] Time next_step_at() const;
+
+ private:
+  struct Round {
+    RoundNumber number;
+    base::Position listed_for;  // The highest position requested when the round began.
+    base::Position read_for;  // The same for requests to verify all blobs; none if there is no such request.
+    std::optional<unsigned> scrubbed;  // The bucket whose periodic verification falls into this round.
+    Report report;
+    unsigned next_shelf = 0;
+    unsigned not_kept = 0;   // Consecutive fetched blobs that could not be stored.
+    bool is_asking = false;  // The round is waiting for on_referenced_blobs().
+    bool is_refilling = false;
+    std::vector<base::BlobHash> lacking;  // Blobs that the round has failed to repair.
+    // Those of `unrepaired` that no node supplied, at most kMaxNotFound.
+    std::vector<base::BlobHash> not_found;
+    // The remaining work for the current group of buckets.
+    std::vector<base::BlobHash> surplus;
+    std::vector<base::BlobHash> unread;
+    std::vector<base::BlobHash> missing;
+    std::size_t fetching = 0;
+
+    [[nodiscard]] bool is_between_shelves() const {
+      return !is_asking && surplus.empty() && unread.empty() && missing.empty() && fetching == 0;
+    }
+  };
+  // The highest position for which one kind of round was requested and finished, and the latest report.
+  struct Checks {
+    base::Position wanted;
+    base::Position done;
+    Report report;
+  };
+
+  void begin_round();
+  void work(Round& round);
+  void on_fetched(Round& round, const base::BlobHash& hash, const base::Result<Finder::Found>& found);
+  void end_round(Round round);
+
+  Store& store_;
+  Finder& finder_;
+  Ports& ports_;
+  std::optional<Round> round_;
+  Checks listed_;  // For all rounds.
+  Checks read_;    // For rounds that verify the contents of all blobs.
+  RoundNumber begun_;
+  RoundNumber finished_;
+  RoundNumber requested_;
+  RoundNumber refills_folder_;           // The last round that fetches into an emptied folder.
+  std::vector<base::BlobHash> backlog_;  // The blobs that the last round failed to repair, sorted.
+  bool is_due_ = false;
+  bool is_hurried_ = false;
+  bool is_held_ = false;
+  Time rests_until_;
+  Time scrubs_at_ = Time::max();
+  unsigned scrubs_next_ = 0;
+};
+
+}  // namespace parley::blobs

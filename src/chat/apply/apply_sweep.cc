@@ -1,0 +1,188 @@
+// Applies the maintenance commands, above all Sweep, which deletes expired rows and cleans up after deleted
+// accounts.
+#include <algorithm>
+#include <map>
+#include <utility>
+
+#include "base/limits.h"
+#include "chat/apply/command_executor.h"
+
+namespace parley::chat {
+namespace {
+
+constexpr std::size_t kSeeksOfConversation = 4;  // The cost of examining one conversation, counted in rows.
+constexpr std::size_t kRowsOfSeat = 3;           // The membership, its room, and the room's next owner.
+constexpr Lane kLanes = 16;
+
+bool is_due(const StateRow& row, const FormatLimits& limits, const ResultTable::Key& key) {
+  return row.results > limits.max_results ||
+         row.stamp.cluster_time_ms - key.cluster_time_ms >= base::kResultLifetime_ms;
+}
+
+// Returns the earliest cluster time at which a session, failed login, link or file expires.
+std::optional<std::int64_t> first_expiry_ms(Store& store) {
+  return std::ranges::min({store.sessions.first_expiry_ms(), store.guesses.first_expiry_ms(),
+                           store.access.first_expiry_ms(), store.files.first_expiry_ms()},
+                          {},
+                          [](const std::optional<std::int64_t>& at_ms) { return at_ms.value_or(INT64_MAX); });
+}
+
+}  // namespace
+
+// Touches at most max_rows_per_command rows, and leaves the remaining work to the next Sweep (rule 9).
+CommandResult Turn::apply(const Sweep&) {
+  std::size_t budget = limits_.max_rows_per_command;
+  sweep_sessions(budget);
+  budget -= store_.guesses.erase_expired(now_ms(), budget);
+  budget -= store_.access.erase_expired(now_ms(), budget);
+  while (budget > 0 && !store_.details.first_abandoned().is_none()) {
+    budget = spend(budget, erase_details(store_.details.first_abandoned()));
+  }
+  budget -= store_.files.erase_expired(now_ms(), budget);
+  sweep_deletions(budget);
+  sweep_tasks(budget);
+  sweep_results(budget);
+  return done({});
+}
+
+// StateMachine::apply has already raised the format.
+CommandResult Turn::apply(const RaiseFormat&) { return done({}); }
+
+// StateMachine::apply has already advanced cluster time, which is the only purpose of a Tick.
+CommandResult Turn::apply(const Tick&) { return done({}); }
+
+// StateMachine::apply itself records the state hash for the comparison.
+CommandResult Turn::apply(const CompareStates&) { return done({}); }
+
+void Turn::sweep_sessions(std::size_t& budget) {
+  std::map<AccountId, std::vector<SessionHash>> ended;
+  for (const SessionRow& session : store_.sessions.oldest(budget)) {
+    if (session.expires_ms > now_ms() || budget == 0) {
+      break;
+    }
+    budget = spend(budget, erase_session(session));
+    ended[session.account].push_back(session.hash);
+  }
+  for (auto& [account, sessions] : ended) {
+    end_sessions(account, std::move(sessions), {});
+  }
+}
+
+// Cleans up after deleted accounts, one account at a time and in three phases: notify the accounts that had a
+// direct conversation with it, remove it from its rooms, and erase its direct messages.
+void Turn::sweep_deletions(std::size_t& budget) {
+  // A position can have only one stored event, so the loop stops before a step that could record a second
+  // event.
+  bool told_somebody = false;
+  while (budget > 0) {
+    auto deletion = store_.accounts.next_deletion();
+    if (!deletion) {
+      return;
+    }
+    if (!deletion->told_all) {
+      if (told_somebody) {
+        return;
+      }
+      told_somebody = true;
+      deletion->told_all = tell_peers(*deletion);
+      if (deletion->told_all) {
+        deletion->after_peer = {};
+      }
+      store_.accounts.put_deletion(*deletion);
+      budget = spend(budget, limits_.max_peers_told_at_once);
+    } else if (const auto seats = store_.rooms.seats_of(deletion->account, {}, 1); !seats.empty()) {
+      if (std::exchange(told_somebody, true)) {
+        return;
+      }
+      remove_members(seats.front().room, {deletion->account});
+      record({.author = deletion->account,
+              .what = EventRecord::OfRoom{seats.front().room, MemberChange::remove, {deletion->account}}});
+      budget = spend(budget, kRowsOfSeat);
+    } else if (sweep_deletion(*deletion, budget)) {
+      store_.accounts.erase_deletion(deletion->account);
+      budget = spend(budget, 1);
+    } else {
+      store_.accounts.put_deletion(*deletion);
+      return;
+    }
+  }
+}
+
+// Erases the deleted account's direct messages, conversation by conversation. Returns whether all
+// conversations are finished.
+bool Turn::sweep_deletion(Deletion& deletion, std::size_t& budget) {
+  while (budget > 0) {
+    const auto members = store_.conversations.of(deletion.account, deletion.after_peer,
+                                                 std::max<std::size_t>(1, budget / kSeeksOfConversation));
+    if (members.empty()) {
+      return true;
+    }
+    for (const MemberRow& member : members) {
+      budget = spend(budget, kSeeksOfConversation);
+      if (!clear_conversation(deletion.account, member, budget)) {
+        return false;
+      }
+      deletion.after_peer = member.peer;
+    }
+  }
+  return false;
+}
+
+// Erases the messages that the deleted account received, and the messages that it sent and the other account
+// has deleted. If neither account exists any more, erases all messages and the conversation itself. Returns
+// false if the budget ran out first.
+bool Turn::clear_conversation(AccountId gone, const MemberRow& member, std::size_t& budget) {
+  const Pair pair = pair_of(gone, member.peer);
+  const bool nobody_left = pair.is_self() || !store_.is_alive(member.peer);
+  const Lane received = lane_from(pair, member.peer);
+  for (Lane lane = 0; lane < kLanes; ++lane) {
+    const bool is_received = (lane & kLaneFromHigh) == received;
+    if (!nobody_left && !is_received && (lane & kLaneHiddenFromRecipient) == 0) {
+      continue;
+    }
+    const auto ids = store_.messages.first_of(member.conversation, lane, budget);
+    for (const MessageId id : ids) {
+      budget = budget == 0 ? 0 : spend(budget, erase_message(id));
+    }
+    if (budget == 0) {
+      return false;
+    }
+  }
+  if (nobody_left) {
+    store_.conversations.erase(member.conversation, pair);
+    budget = spend(budget, 3);
+  }
+  return true;
+}
+
+void Turn::sweep_results(std::size_t& budget) {
+  if (const auto& first = store_.results.lowest(); !first || !is_due(store_.row, limits_, *first)) {
+    return;
+  }
+  for (const auto& key : store_.results.lowest(budget)) {
+    if (!is_due(store_.row, limits_, key)) {
+      break;
+    }
+    forget(key);
+    budget = spend(budget, 1);
+  }
+}
+
+bool has_sweep_work(Store& store, const FormatLimits& limits) {
+  const std::int64_t now_ms = store.row.stamp.cluster_time_ms;
+  const auto expires_ms = first_expiry_ms(store);
+  const auto& result = store.results.lowest();
+  return (expires_ms && *expires_ms <= now_ms) || store.accounts.has_deletions() || store.tasks.first() ||
+         !store.details.first_abandoned().is_none() || (result && is_due(store.row, limits, *result));
+}
+
+std::optional<std::int64_t> next_expiry_ms(Store& store) {
+  auto next_ms = first_expiry_ms(store);
+  if (const auto& result = store.results.lowest()) {
+    const std::int64_t forgotten_ms = result->cluster_time_ms + base::kResultLifetime_ms;
+    next_ms = next_ms ? std::min(*next_ms, forgotten_ms) : forgotten_ms;
+  }
+  return next_ms;
+}
+
+}  // namespace parley::chat

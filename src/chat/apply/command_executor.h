@@ -1,0 +1,207 @@
+// CommandExecutor applies one command at one log position. It changes the tables, and produces the command's
+// result and events. Its decisions depend only on the state and the command. StateMachine::apply() creates a
+// new executor for each command, on the apply thread. Private to chat.
+//
+// The methods are defined in several .cc files, by subject. Errors from SQLite propagate as exceptions.
+#pragma once
+
+#include <algorithm>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "chat/commands/command.h"
+#include "chat/model/command_result.h"
+#include "chat/model/event.h"
+#include "chat/model/format_limits.h"
+#include "chat/tables/store.h"
+#include "chat/tables/visibility_and_views.h"
+
+namespace parley::chat {
+
+class Turn {
+ public:
+  // `store.state_row` must already contain the command's timestamp.
+  Turn(Store& store, const FormatLimits& limits, Position position)
+      : store_(store), limits_(limits), position_(position) {}
+
+  // Applies the command. For a command with a request key, the steps follow rule 5: look for a stored result,
+  // check that the request id is neither too old nor too new, check the session, execute the command, and
+  // store the result.
+  [[nodiscard]] CommandResult run(const Command& command);
+  [[nodiscard]] std::vector<SharedEvent> take_events() { return std::move(events_); }
+
+ private:
+  // Stored results and helpers for all commands (chat/apply/command_executor.cc).
+  [[nodiscard]] CommandResult decide(const Command& command);
+  [[nodiscard]] CommandResult with_request(const RequestKey& key, const Command& command);
+  [[nodiscard]] Verdict check_window(const base::RequestId& id) const;
+  [[nodiscard]] bool is_authorized(const Authority& authority);
+  [[nodiscard]] CommandResult refuse(Verdict verdict) const;
+  [[nodiscard]] CommandResult done(AccountId account) const;
+  void remember(const RequestKey& key, const Command& command, const CommandResult& result);
+  void forget_beyond_limit();
+  void forget(const ResultTable::Key& key);
+  [[nodiscard]] std::int64_t now_ms() const { return store_.row.stamp.cluster_time_ms; }
+  [[nodiscard]] std::int64_t wall_unix_ms() const { return store_.row.stamp.wall_unix_ms; }
+  [[nodiscard]] bool has_format(StateFormat format) const { return store_.format >= format; }
+  // Returns the budget that remains after `cost`, but at least 0.
+  [[nodiscard]] static std::size_t spend(std::size_t budget, std::size_t cost) {
+    return budget - std::min(budget, cost);
+  }
+
+  // Events (chat/apply/emit_events.cc).
+  //
+  // Produces an event for current watchers, without storing it in table `event`.
+  void emit(std::vector<AccountId> audience, AccountId author, const RequestKey* request,
+            decltype(Event::what) what, Listeners room = {});
+  // Stores the event for later replay, and produces it for current watchers. A command may call this only
+  // once.
+  void record(EventRecord event);
+  // Records `payload` as the event of `command`, and returns a successful result.
+  [[nodiscard]] CommandResult done(const auto& command, decltype(EventRecord::what)&& what) {
+    record({.author = command.authority.account, .request_id = command.request.id, .what = std::move(what)});
+    return done(command.authority.account);
+  }
+  void end_sessions(AccountId account, std::vector<SessionHash> sessions, const SessionHash& kept);
+
+  // Accounts, sessions and profiles (chat/apply/apply_accounts_and_sessions.cc).
+  [[nodiscard]] CommandResult apply(const CreateAccount& command);
+  [[nodiscard]] CommandResult apply(const LogIn& command);
+  [[nodiscard]] CommandResult apply(const LogOut& command);
+  [[nodiscard]] CommandResult apply(const ChangePassword& command);
+  [[nodiscard]] CommandResult apply(const DeleteAccount& command);
+  [[nodiscard]] CommandResult apply(const AnnounceNode& command);
+  [[nodiscard]] CommandResult apply(const RenewSession& command);
+  [[nodiscard]] CommandResult apply(const SetProfile& command);
+  [[nodiscard]] CommandResult open_session(const AccountRow& account, const SessionHash& hash);
+  // Notifies the next batch of accounts that had a direct conversation with the deleted account. Returns
+  // whether all of them have now been notified.
+  [[nodiscard]] bool tell_peers(Deletion& deletion);
+
+  // Decides whether a password that was verified before the proposal still counts. Returns `done` unless the
+  // login rate limit is reached (rule 18), the password has changed, or the account was deleted (rule 4).
+  [[nodiscard]] Verdict judge_password(const std::optional<AccountRow>& account, PasswordVersion checked);
+  // Returns the number of rows deleted.
+  std::size_t erase_session(const SessionRow& session);
+  void end_all_sessions(AccountId account, const SessionHash& kept);
+
+  // Failed logins, password resets and admin commands (chat/apply/apply_access_control.cc).
+  [[nodiscard]] CommandResult apply(const WrongPassword& command);
+  [[nodiscard]] CommandResult apply(const ResetPassword& command);
+  [[nodiscard]] CommandResult apply(const EndSessions& command);
+  [[nodiscard]] CommandResult apply(const SetRegistration& command);
+  [[nodiscard]] CommandResult apply(const MakeLink& command);
+  [[nodiscard]] CommandResult apply(const RevokeLink& command);
+  [[nodiscard]] CommandResult apply(const SetStanding& command);
+  // Whether the caller is an admin or the operator. The operator's commands have no principal.
+  [[nodiscard]] bool may_administer(const std::optional<Authority>& who);
+  // Whether the account must remain an admin because no other admin exists.
+  [[nodiscard]] bool is_last_admin(AccountId account);
+  // Also revokes the links that the account created, and the links that reset its password.
+  void set_standing(AccountId account, Standing standing);
+  void audit(Action action, AccountId actor, AccountId subject, LinkId link = {});
+
+  // Sending messages, marking them as read and deleting them (chat/apply/apply_messages.cc).
+  [[nodiscard]] CommandResult apply(const SendMessage& command);
+  [[nodiscard]] CommandResult apply(const MarkRead& command);
+  [[nodiscard]] CommandResult apply(const DeleteMessages& command);
+  // Hides a direct message from `account`, and erases the message if the other account does not see it
+  // either. Returns false if `account` could not see the message.
+  [[nodiscard]] bool delete_from_view(const MessagePlace& place, AccountId account);
+  [[nodiscard]] CommandResult send_to_room(const SendMessage& command);
+  // Inserts the rows of a new message. Returns the message in the form that its event needs.
+  [[nodiscard]] Message append(const SendMessage& command, ConversationId conversation, Lane lane,
+                               const std::vector<AccountId>& mentioned);
+  // Returns the other members that the message mentions. For @all from an owner, returns a single none id.
+  [[nodiscard]] std::vector<AccountId> mentioned_by(const SendMessage& command, const Listeners& members);
+  // Both functions return the number of rows changed. erase_message() leaves the message's details to a later
+  // Sweep, which calls erase_details().
+  std::size_t erase_message(MessageId id);
+  std::size_t erase_details(MessageId id);
+
+  // Edits, retractions, reactions and pins (chat/apply/apply_edits_reactions_pins.cc).
+  using Changed = std::expected<bool, Verdict>;  // False if the message was already as requested.
+  [[nodiscard]] CommandResult apply(const ChangeMessage& command);
+  [[nodiscard]] Changed rewrite(const ChangeMessage& command, const MessageRow& message, DetailRow& details);
+  [[nodiscard]] Changed react(const ChangeMessage& command);
+  [[nodiscard]] Changed pin(const ChangeMessage& command, ConversationId conversation, DetailRow& details);
+  [[nodiscard]] Verdict check_pin_limits(AccountId account, ConversationId conversation);
+
+  // Rooms and their members (chat/apply/apply_rooms.cc).
+  [[nodiscard]] CommandResult apply(const CreateRoom& command);
+  [[nodiscard]] CommandResult apply(const UpdateRoom& command);
+  [[nodiscard]] CommandResult apply(const JoinOrLeave& command);
+  [[nodiscard]] CommandResult apply(const ChangeMembers& command);
+  [[nodiscard]] CommandResult apply(const SetSeat& command);
+  // add_members() and set_owners() remove from `accounts` the accounts for which nothing changes. Pass none
+  // as `added_by` if the limits on adding other users to rooms do not apply.
+  [[nodiscard]] Verdict add_members(const Room& room, std::vector<AccountId>& accounts, AccountId added_by);
+  [[nodiscard]] Verdict set_owners(RoomId room, std::vector<AccountId>& accounts, bool are_owners);
+  void remove_members(RoomId room, const std::vector<AccountId>& accounts);
+  // Returns the members who can own the room: owners first, then the others, each by time of joining.
+  [[nodiscard]] std::vector<Seat> owner_candidates(RoomId room, std::size_t limit);
+  // Makes the first candidate an owner unless a candidate already is one. Returns the new owner, or none.
+  AccountId ensure_owner(RoomId room);
+
+  // Uploads, attachments and pictures (chat/apply/apply_uploads.cc).
+  [[nodiscard]] CommandResult apply(const CreateFile& command);
+  [[nodiscard]] CommandResult apply(const NoteChunk& command);
+  [[nodiscard]] CommandResult apply(const SetPicture& command);
+  [[nodiscard]] CommandResult apply(const SetFileLimits& command);
+  [[nodiscard]] std::expected<FileRow, Verdict> own_file(FileId id, AccountId account);
+  // Like find_own_file(), but also requires that the upload is complete and that the file has fewer than
+  // base::kMaxFileUses uses.
+  [[nodiscard]] std::expected<FileRow, Verdict> usable_file(FileId id, AccountId account);
+  // Attaches the command's files to the message being sent. Returns the list of their names.
+  [[nodiscard]] std::string attach(const SendMessage& command, ConversationId conversation);
+  // Returns when the file expires if no further chunk arrives and nothing uses the file.
+  [[nodiscard]] std::int64_t upload_expiry_ms(std::uint64_t unstored_bytes) const;
+
+  // Deleting files (chat/apply/apply_file_deletion.cc).
+  [[nodiscard]] CommandResult apply(const DeleteFile& command);
+  [[nodiscard]] CommandResult apply(const DeleteAccountFiles& command);
+  // Deletes the file. Each message or picture that used the file gets an event. If `request` is given, this
+  // command records the first of those events. A task records all the others.
+  void delete_file(const FileRow& row, AccountId actor, const RequestKey* request);
+  void remove_file_name(MessageId id, FileId file);
+  // Records the event for the file's next holder. Returns whether all holders have their event.
+  [[nodiscard]] bool announce_deleted_file(Task& task, const base::RequestId& request_id);
+
+  // Tasks (chat/apply/sweep_tasks.cc).
+  //
+  // Queues the work that follows when an account is deleted, disabled or enabled again.
+  void queue_account_tasks(AccountId account);
+  void sweep_tasks(std::size_t& budget);
+  // These functions advance the task's cursor within the budget, and return whether the task is finished.
+  [[nodiscard]] bool advance(Task& task, std::size_t& budget);
+  [[nodiscard]] bool ensure_owners(Task& task, std::size_t& budget);
+  [[nodiscard]] bool delete_files(Task& task, std::size_t& budget);
+  [[nodiscard]] bool review_accounts(Task& task, std::size_t& budget);
+
+  // Maintenance commands (chat/apply/apply_sweep.cc). Each `budget` is the number of rows that the Sweep may
+  // still touch.
+  [[nodiscard]] CommandResult apply(const RaiseFormat& command);
+  [[nodiscard]] CommandResult apply(const Sweep& command);
+  [[nodiscard]] CommandResult apply(const Tick& command);
+  [[nodiscard]] CommandResult apply(const CompareStates& command);
+  void sweep_sessions(std::size_t& budget);
+  void sweep_deletions(std::size_t& budget);
+  void sweep_results(std::size_t& budget);
+  [[nodiscard]] bool sweep_deletion(Deletion& deletion, std::size_t& budget);
+  [[nodiscard]] bool clear_conversation(AccountId gone, const MemberRow& member, std::size_t& budget);
+
+  Store& store_;
+  const FormatLimits& limits_;
+  Position position_;
+  const Origin* origin_ = nullptr;  // Null if the command has no origin.
+  std::vector<SharedEvent> events_;
+  bool has_record_ = false;  // Table `event` can hold only one row for each position.
+};
+
+// Whether a Sweep would have anything to do now.
+[[nodiscard]] bool has_sweep_work(Store& store, const FormatLimits& limits);
+// Returns the cluster time at which the next row expires, or nullopt if no row will expire.
+[[nodiscard]] std::optional<std::int64_t> next_expiry_ms(Store& store);
+
+}  // namespace parley::chat

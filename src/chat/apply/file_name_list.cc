@@ -1,0 +1,42 @@
+#include "chat/apply/file_name_list.h"
+
+#include <algorithm>
+#include <string_view>
+#include <utility>
+
+namespace parley::chat {
+namespace {
+
+// Both texts end up in the replicated state, so changing them needs a new state format.
+constexpr const char* kNameSeparator = ", ";
+constexpr std::string_view kDeletedFileName = "(file deleted)";
+
+}  // namespace
+
+std::string list_of_names(const std::vector<File>& files) {
+  std::string names;
+  for (const File& file : files) {
+    names.append(names.empty() ? "" : kNameSeparator);
+    names.append(file.is_gone() ? kDeletedFileName : std::string_view(file.label.name));
+  }
+  return names;
+}
+
+std::string without_file_name(const std::string& body, std::vector<File> files, FileId deleted) {
+  const bool is_list = body == list_of_names(files);
+  const bool had_deleted_files = std::ranges::any_of(files, &File::is_gone);
+  const std::string name = std::exchange(std::ranges::find(files, deleted, &File::id)->label.name, {});
+  if (is_list) {
+    return list_of_names(files);
+  }
+  // A file that was deleted before format 4 left its name in the list. That name is no longer known, so the
+  // list cannot be compared as a whole.
+  const std::size_t at =
+      (kNameSeparator + body + kNameSeparator).find(kNameSeparator + name + kNameSeparator);
+  if (had_deleted_files && at != std::string::npos) {
+    return std::string(body).replace(at, name.size(), kDeletedFileName);
+  }
+  return body;
+}
+
+}  // namespace parley::chat

@@ -1,0 +1,19 @@
+// A message that is sent with files and no text gets the list of the files' names as its body. These
+// functions build that list and remove a deleted file's name from it. Private to chat.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "chat/model/types.h"
+
+namespace parley::chat {
+
+// Joins the names with ", ". A deleted file is listed as "(file deleted)".
+[[nodiscard]] std::string list_of_names(const std::vector<File>& files);
+
+// Returns `body` without the name of file `deleted` if the body is the list of `files`, and otherwise returns
+// the body unchanged. `files` are the message's files before the deletion.
+[[nodiscard]] std::string without_file_name(const std::string& body, std::vector<File> files, FileId deleted);
+
+}  // namespace parley::chat

@@ -1,0 +1,84 @@
+#include "chat/commands/request_digest.h"
+
+#include <sodium.h>
+
+#include <array>
+#include <string>
+#include <string_view>
+
+#include "base/ensure.h"
+#include "base/little_endian.h"
+#include "chat/commands/command_fields.h"
+#include "chat/model/byte_encoding.h"
+
+namespace parley::chat {
+namespace {
+
+struct CanonicalForm {
+  std::string form;
+
+  // Appends `value`, unless it only identifies the request, the caller or the caller's address.
+  template <class T>
+  void add(const T& value) {
+    if constexpr (Is<T, RequestKey> || std::convertible_to<T, std::optional<Authority>> ||
+                  std::convertible_to<T, std::optional<Origin>>) {
+      return;
+    } else if constexpr (IsOptional<T>) {
+      form.push_back(value ? '1' : '0');
+      if (value) {
+        add(*value);
+      }
+    } else if constexpr (HasFields<T>) {
+      for_each_field(value, [&](const auto& field) { add(field); });
+    } else if constexpr (IsList<T>) {
+      append_ids(form, value);
+    } else if constexpr (IsId<T>) {
+      base::append_le(form, value.value());
+    } else if constexpr (IsBytes<T>) {
+      form.append(value.bytes.begin(), value.bytes.end());
+    } else if constexpr (Is<T, std::string>) {
+      base::append_le(form, static_cast<std::uint32_t>(value.size()));
+      form.append(value);
+    } else {
+      base::append_le(form, static_cast<std::uint64_t>(value));
+    }
+  }
+  // These overloads omit password hashes, password versions and tokens, which can differ between attempts.
+  void add(const CreateAccount& c) { add(c.name); }
+  void add(const LogIn& c) { add(c.account); }
+  void add(const ChangePassword&) {}
+  void add(const DeleteAccount&) {}
+  void add(const ResetPassword& c) { add(c.link); }
+  // Appends the fields of newer formats only if the message needs that format, so that nodes of older
+  // releases compute the same digest for every message that they support.
+  void add(const SendMessage& c) {
+    add(c.recipient);
+    add(c.recipient_id);
+    add(c.body);
+    if (c.format() >= StateFormat::teams) {
+      add(c.room);
+      add(c.reply_to);
+    }
+    if (c.format() >= StateFormat::files) {
+      add(c.files);
+    }
+  }
+};
+
+}  // namespace
+
+std::uint64_t content_digest(const Command& command) {
+  if (request_key(command) == nullptr) {
+    return 0;
+  }
+  CanonicalForm canonical{std::string(1, static_cast<char>(command.index() + 1))};
+  std::visit([&canonical](const auto& c) { canonical.add(c); }, command);
+  std::array<char, crypto_generichash_BYTES_MIN> digest{};
+  const int failed = crypto_generichash(reinterpret_cast<unsigned char*>(digest.data()), digest.size(),
+                                        reinterpret_cast<const unsigned char*>(canonical.form.data()),
+                                        canonical.form.size(), nullptr, 0);
+  base::ensure(failed == 0, "BLAKE2b takes any input");
+  return base::read_le<std::uint64_t>({digest.data(), digest.size()}, 0);
+}
+
+}  // namespace parley::chat

@@ -1,0 +1,20 @@
+// The digest of a request's content, which distinguishes a retry from a different request that reuses the
+// request id. The digest is the first 8 bytes of the BLAKE2b-128 hash of a canonical encoding. It does not
+// cover passwords, tokens or the request id.
+#pragma once
+
+#include <cstdint>
+
+#include "chat/commands/command.h"
+
+namespace parley::chat {
+
+// Returns 0 for a command without a request key.
+//
+// The canonical encoding is the command's number in command.proto (1 byte), followed by its fields in the
+// order of chat/commands/command_fields.h. Numbers are little-endian, and strings and lists are preceded by
+// their length in 4 bytes. The request key, the principal, the origin and all values derived from a password
+// are omitted.
+[[nodiscard]] std::uint64_t content_digest(const Command& command);
+
+}  // namespace parley::chat

@@ -1,0 +1,164 @@
+#include "chat/integrity/row_hash_scan.h"
+
+#include <sqlite3.h>
+
+#include <array>
+#include <limits>
+#include <utility>
+
+namespace parley::chat {
+namespace {
+
+struct WalkedTable {
+  std::string_view name;
+  int key_columns;
+  const char* next_rows;
+};
+
+// Indexed by ReplicatedTable. The `state` table is not scanned, because its only row is kept in memory.
+constexpr std::array<WalkedTable, 30> kWalkedTables = {{
+    {"state", 0, ""},
+    {"account", 1, "SELECT * FROM account WHERE id > ? ORDER BY id LIMIT ?"},
+    {"session", 1, "SELECT * FROM session WHERE position > ? ORDER BY position LIMIT ?"},
+    {"conversation", 1, "SELECT * FROM conversation WHERE id > ? ORDER BY id LIMIT ?"},
+    {"member", 3,
+     "SELECT * FROM member WHERE (account, peer, conversation) > (?, ?, ?) "
+     "ORDER BY account, peer, conversation LIMIT ?"},
+    {"message", 1, "SELECT * FROM message WHERE id > ? ORDER BY id LIMIT ?"},
+    {"result", 2,
+     "SELECT * FROM result WHERE (request_id, owner) > (?, ?) ORDER BY request_id, owner LIMIT ?"},
+    {"event", 1, "SELECT * FROM event WHERE position > ? ORDER BY position LIMIT ?"},
+    {"deletion", 1, "SELECT * FROM deletion WHERE account > ? ORDER BY account LIMIT ?"},
+    {"node", 1, "SELECT * FROM node WHERE id > ? ORDER BY id LIMIT ?"},
+    {"setting", 1, "SELECT * FROM setting WHERE id > ? ORDER BY id LIMIT ?"},
+    {"standing", 1, "SELECT * FROM standing WHERE account > ? ORDER BY account LIMIT ?"},
+    {"link", 1, "SELECT * FROM link WHERE id > ? ORDER BY id LIMIT ?"},
+    {"device", 1, "SELECT * FROM device WHERE session > ? ORDER BY session LIMIT ?"},
+    {"audit", 1, "SELECT * FROM audit WHERE position > ? ORDER BY position LIMIT ?"},
+    {"guess", 1, "SELECT * FROM guess WHERE position > ? ORDER BY position LIMIT ?"},
+    {"room", 1, "SELECT * FROM room WHERE id > ? ORDER BY id LIMIT ?"},
+    {"seat", 2, "SELECT * FROM seat WHERE (room, account) > (?, ?) ORDER BY room, account LIMIT ?"},
+    {"mention", 3,
+     "SELECT * FROM mention WHERE (room, account, message) > (?, ?, ?) ORDER BY room, account, message LIMIT "
+     "?"},
+    {"detail", 1, "SELECT * FROM detail WHERE message > ? ORDER BY message LIMIT ?"},
+    {"earlier_text", 1, "SELECT * FROM earlier_text WHERE position > ? ORDER BY position LIMIT ?"},
+    {"reaction", 2,
+     "SELECT * FROM reaction WHERE (message, position) > (?, ?) ORDER BY message, position LIMIT ?"},
+    {"profile", 1, "SELECT * FROM profile WHERE account > ? ORDER BY account LIMIT ?"},
+    {"home", 2, "SELECT * FROM home WHERE (account, position) > (?, ?) ORDER BY account, position LIMIT ?"},
+    {"file", 1, "SELECT * FROM file WHERE id > ? ORDER BY id LIMIT ?"},
+    {"chunk", 2, "SELECT * FROM chunk WHERE (file, number) > (?, ?) ORDER BY file, number LIMIT ?"},
+    {"file_use", 2, "SELECT * FROM file_use WHERE (holder, place) > (?, ?) ORDER BY holder, place LIMIT ?"},
+    {"space", 1, "SELECT * FROM space WHERE account > ? ORDER BY account LIMIT ?"},
+    {"task", 2, "SELECT * FROM task WHERE (kind, subject) > (?, ?) ORDER BY kind, subject LIMIT ?"},
+    {"addition", 2, "SELECT * FROM addition WHERE (account, room) > (?, ?) ORDER BY account, room LIMIT ?"},
+}};
+constexpr auto kFirstTable = CountedTable::account;
+constexpr auto kLastOfFirstFormat = CountedTable::node;
+constexpr auto kEnd = static_cast<CountedTable>(kWalkedTables.size());
+
+std::size_t number_of(CountedTable table) { return static_cast<std::size_t>(table); }
+
+std::string_view bytes_at(sqlite3_stmt* row, int column) {
+  const void* const bytes = sqlite3_column_blob(row, column);
+  return {static_cast<const char*>(bytes),
+          bytes == nullptr ? 0 : static_cast<std::size_t>(sqlite3_column_bytes(row, column))};
+}
+
+}  // namespace
+
+std::optional<CountedTable> walked_table(std::string_view name) {
+  for (std::size_t i = number_of(kFirstTable); i < kWalkedTables.size(); ++i) {
+    if (kWalkedTables[i].name == name) {
+      return static_cast<CountedTable>(i);
+    }
+  }
+  return std::nullopt;
+}
+
+int key_columns(CountedTable table) { return kWalkedTables[number_of(table)].key_columns; }
+
+RowWalk::RowWalk(SQLite::Database& db) : db_(db) { begin_table(kFirstTable); }
+
+void RowWalk::Finalize::operator()(sqlite3_stmt* statement) const { sqlite3_finalize(statement); }
+
+sqlite3_stmt* RowWalk::prepare() {
+  if (!next_rows_) {
+    sqlite3_stmt* made = nullptr;
+    const int code =
+        sqlite3_prepare_v2(db_.getHandle(), kWalkedTables[number_of(at_)].next_rows, -1, &made, nullptr);
+    if (code != SQLITE_OK) {
+      throw SQLite::Exception(db_.getHandle(), code);
+    }
+    next_rows_.reset(made);
+  }
+  return next_rows_.get();
+}
+
+void RowWalk::begin_table(CountedTable table) {
+  at_ = table;
+  next_rows_.reset();
+  last_.clear();
+  if (table == kEnd) {
+    return;
+  }
+  // Start from a key that is lower than that of any row.
+  last_.assign(static_cast<std::size_t>(key_columns(table)), std::numeric_limits<std::int64_t>::min());
+  if (table == CountedTable::result) {
+    last_.front() = std::string();
+  }
+}
+
+bool RowWalk::step(int max_rows) {
+  while (at_ != kEnd && max_rows > 0) {
+    const bool is_there = at_ <= kLastOfFirstFormat || next_rows_ ||
+                          db_.tableExists(std::string(kWalkedTables[number_of(at_)].name));
+    const int counted = is_there ? count_rows(max_rows) : 0;
+    if (counted < max_rows) {
+      begin_table(static_cast<CountedTable>(number_of(at_) + 1));
+    }
+    max_rows -= counted;
+  }
+  return at_ == kEnd;
+}
+
+// Hashes at most `max_rows` rows of the current table and returns their number. It uses SQLite's C API,
+// because SQLiteCpp's column objects would take more time than all the other work together.
+int RowWalk::count_rows(int max_rows) {
+  sqlite3_stmt* const rows = prepare();
+  const std::unique_ptr<sqlite3_stmt, decltype(&sqlite3_reset)> reset_at_the_end(rows, &sqlite3_reset);
+  const RowKey after = last_;  // A copy, because bound values must not change while the query runs.
+  int parameter = 0;
+  for (const auto& value : after) {
+    if (const auto* number = std::get_if<std::int64_t>(&value)) {
+      sqlite3_bind_int64(rows, ++parameter, *number);
+    } else {
+      const auto& bytes = std::get<std::string>(value);
+      sqlite3_bind_blob(rows, ++parameter, bytes.data(), static_cast<int>(bytes.size()), SQLITE_STATIC);
+    }
+  }
+  sqlite3_bind_int(rows, ++parameter, max_rows);
+  const int columns = sqlite3_column_count(rows);
+  int counted = 0;
+  int code = sqlite3_step(rows);
+  for (; code == SQLITE_ROW; code = sqlite3_step(rows), ++counted) {
+    RowHash hash(at_);
+    for (int column = 0; column < columns; ++column) {
+      const bool is_number = sqlite3_column_type(rows, column) == SQLITE_INTEGER;
+      const std::int64_t number = is_number ? sqlite3_column_int64(rows, column) : 0;
+      const std::string_view bytes = is_number ? std::string_view() : bytes_at(rows, column);
+      is_number ? hash.add(number) : hash.add(bytes);
+      if (const auto at = static_cast<std::size_t>(column); at < last_.size()) {
+        last_[at] = is_number ? RowKey::value_type(number) : std::string(bytes);
+      }
+    }
+    sum_ += hash.value();
+  }
+  if (code != SQLITE_DONE) {
+    throw SQLite::Exception(db_.getHandle(), code);
+  }
+  return counted;
+}
+
+}  // namespace parley::chat

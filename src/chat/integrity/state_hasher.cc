@@ -1,0 +1,171 @@
+#include "chat/integrity/state_hasher.h"
+
+#include <sqlite3.h>
+
+#include <string_view>
+#include <utility>
+
+namespace parley::chat {
+namespace {
+
+// More requests can arrive while a long recount is running. Beyond this limit, the oldest one is dropped.
+constexpr std::size_t kMostNoted = 8;
+
+std::string_view bytes_of(sqlite3_value* value) {
+  const void* const bytes = sqlite3_value_blob(value);
+  return {static_cast<const char*>(bytes),
+          bytes == nullptr ? 0 : static_cast<std::size_t>(sqlite3_value_bytes(value))};
+}
+
+// Gives access to the old or the new values of the row that the preupdate hook is reporting.
+class ChangingRow {
+ public:
+  ChangingRow(sqlite3* db, bool is_new) : db_(db), is_new_(is_new) {}
+
+  // Returns null if the column cannot be read.
+  [[nodiscard]] sqlite3_value* column(int at) const {
+    sqlite3_value* value = nullptr;
+    const int code =
+        is_new_ ? sqlite3_preupdate_new(db_, at, &value) : sqlite3_preupdate_old(db_, at, &value);
+    return code == SQLITE_OK ? value : nullptr;
+  }
+  [[nodiscard]] std::optional<std::uint64_t> hash(CountedTable table) const {
+    RowHash hash(table);
+    const int columns = sqlite3_preupdate_count(db_);
+    for (int at = 0; at < columns; ++at) {
+      sqlite3_value* const value = column(at);
+      if (value == nullptr) {
+        return std::nullopt;
+      }
+      if (sqlite3_value_type(value) == SQLITE_INTEGER) {
+        hash.add(std::int64_t{sqlite3_value_int64(value)});
+      } else {
+        hash.add(bytes_of(value));
+      }
+    }
+    return hash.value();
+  }
+  [[nodiscard]] std::optional<RowKey> key(CountedTable table) const {
+    RowKey key;
+    for (int at = 0; at < key_columns(table); ++at) {
+      sqlite3_value* const value = column(at);
+      if (value == nullptr) {
+        return std::nullopt;
+      }
+      if (sqlite3_value_type(value) == SQLITE_INTEGER) {
+        key.emplace_back(std::int64_t{sqlite3_value_int64(value)});
+      } else {
+        key.emplace_back(std::string(bytes_of(value)));
+      }
+    }
+    return key;
+  }
+
+ private:
+  sqlite3* db_;
+  bool is_new_;
+};
+
+}  // namespace
+
+StateHasher::StateHasher(SQLite::Database& db, RowHints& hints) : db_(db), hints_(hints) {
+  sqlite3_preupdate_hook(
+      db_.getHandle(),
+      [](void* self, sqlite3*, int operation, const char*, const char* table, sqlite3_int64, sqlite3_int64) {
+        static_cast<StateHasher*>(self)->on_change(operation, table);
+      },
+      this);
+}
+
+StateHasher::~StateHasher() { sqlite3_preupdate_hook(db_.getHandle(), nullptr, nullptr); }
+
+void StateHasher::begin_with(const StateRow& row, const StoredHash& stored) {
+  hints_ = {};
+  walk_.reset();
+  noted_.clear();  // The rolled-back entries will be applied again and repeat their requests.
+  // An older release advances the applied position without updating the stored hash or its position.
+  is_known_ =
+      row.applied.is_none() || (stored.hash.version == kStateHashVersion && stored.position == row.applied);
+  sum_ = row.applied.is_none() ? 0 : stored.hash.value - hash_of(row);
+}
+
+std::optional<StateHash> StateHasher::of(const StateRow& row) const {
+  if (!is_known_) {
+    return std::nullopt;
+  }
+  return StateHash{.version = kStateHashVersion, .value = sum_ + hash_of(row)};
+}
+
+Recount StateHasher::recount(int max_rows) {
+  if (!walk_) {
+    walk_.emplace(db_);
+  }
+  if (!walk_->step(max_rows)) {
+    return Recount::under_way;
+  }
+  const std::uint64_t counted = walk_->sum();
+  walk_.reset();
+  // Applying an entry changes the running sum and the true sum by the same amount. So the difference between
+  // the two sums was the same at each requested position as it is now.
+  const std::uint64_t off = counted - sum_;
+  const bool was_known = std::exchange(is_known_, true);
+  for (const Noted& noted : std::exchange(noted_, {})) {
+    const StateHash found{.version = kStateHashVersion, .value = noted.value + off};
+    counted_.push_back({.position = noted.position,
+                        .kept = was_known ? StateHash{found.version, noted.value} : found,
+                        .counted = found});
+  }
+  if (!was_known) {
+    sum_ = counted;
+  }
+  return counted == sum_ ? Recount::agrees : Recount::differs;
+}
+
+void StateHasher::note(const StateRow& row) {
+  if (noted_.size() == kMostNoted) {
+    noted_.erase(noted_.begin());
+  }
+  noted_.push_back({.position = row.applied, .value = sum_ + hash_of(row)});
+}
+
+void StateHasher::on_change(int operation, const char* name) {
+  const auto table = walked_table(name);
+  if (!table) {
+    return;
+  }
+  if (hints_.table == *table && !hints_.changes.empty()) {
+    count(*table, true, hints_.changes.front());
+    hints_.changes = hints_.changes.subspan(1);
+    return;
+  }
+  if (operation != SQLITE_INSERT) {
+    const auto gone = ChangingRow(db_.getHandle(), false).hash(*table);
+    count(*table, false, gone ? std::optional(0 - *gone) : std::nullopt);
+  }
+  if (operation != SQLITE_DELETE) {
+    count(*table, true, ChangingRow(db_.getHandle(), true).hash(*table));
+  }
+}
+
+void StateHasher::count(CountedTable table, bool is_new, std::optional<std::uint64_t> change) {
+  bool is_readable = change.has_value();
+  bool was_walked = walk_ && walk_->has_passed(table);
+  if (walk_ && walk_->is_at(table)) {
+    const auto key = ChangingRow(db_.getHandle(), is_new).key(table);
+    is_readable = is_readable && key;
+    was_walked = key && walk_->has_counted(*key);
+  }
+  if (!is_readable) {
+    // The statement will most likely fail too. If it does not, a new recount restores the hash.
+    is_known_ = false;
+    walk_.reset();
+    noted_.clear();
+    return;
+  }
+  sum_ += *change;
+  if (was_walked) {
+    walk_->add(*change);
+  }
+}
+
+}  // namespace parley::chat

@@ -1,0 +1,66 @@
+// StateHasher maintains the state hash (rule 13), which is the sum, modulo 2^64, of the hashes of all rows in
+// the replicated tables. SQLite's preupdate hook reports the old and new values of every row that changes, so
+// the sum stays current without any help from the code that changes the tables.
+//
+// A recount computes the sum again from the stored rows, in bounded steps. It detects rows that something
+// other than the log has changed. Private to src/chat. Used only on the apply thread.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <utility>
+#include <vector>
+
+#include "chat/integrity/row_hash_scan.h"
+#include "chat/sqlite/sqlite.h"
+#include "chat/tables/row_hash.h"
+#include "chat/tables/state_row.h"
+
+struct sqlite3;
+
+namespace parley::chat {
+
+class StateHasher {
+ public:
+  // The tables can put precomputed hash changes into `hints`, which spares this class from reading the rows.
+  StateHasher(SQLite::Database& db, RowHints& hints);
+  StateHasher(const StateHasher&) = delete;
+  StateHasher& operator=(const StateHasher&) = delete;
+  ~StateHasher();
+
+  // Starts over from the hash that was stored with the last commit. Call it after opening the state and after
+  // a rollback. If a release without this hash version made that commit, the hash is unknown until a recount
+  // completes.
+  void begin_with(const StateRow& row, const StoredHash& stored);
+  // Returns the state hash including `row`, the single row of the `state` table, or nullopt if it is unknown.
+  [[nodiscard]] std::optional<StateHash> of(const StateRow& row) const;
+  // Continues the recount for at most `max_rows` rows. If the state hash was unknown, the result of a
+  // completed recount becomes the state hash.
+  [[nodiscard]] Recount recount(int max_rows);
+  // Requests a recount of the state as of `row.applied`. Once the next recount completes,
+  // take_recount_results() returns the running and the recounted hash at that position.
+  void note(const StateRow& row);
+  [[nodiscard]] bool wants_recount() const { return !is_known_ || !noted_.empty(); }
+  [[nodiscard]] std::vector<CountedState> take_counted() { return std::exchange(counted_, {}); }
+
+ private:
+  void on_change(int operation, const char* table);
+  // Adds `delta` to the running sum, and also to the recount if that has already passed the row. `is_new`
+  // tells whether `delta` belongs to the row's new or old values. `delta` is nullopt if the row could not be
+  // read.
+  void count(CountedTable table, bool is_new, std::optional<std::uint64_t> change);
+
+  SQLite::Database& db_;
+  RowHints& hints_;
+  bool is_known_ = false;
+  std::uint64_t sum_ = 0;  // The running sum over all rows except that of the `state` table.
+  std::optional<RowWalk> walk_;
+  struct Noted {
+    Position position;
+    std::uint64_t value = 0;  // The running hash at `position`; it has the same error as sum_, if any.
+  };
+  std::vector<Noted> noted_;
+  std::vector<CountedState> counted_;
+};
+
+}  // namespace parley::chat

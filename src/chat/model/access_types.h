@@ -1,0 +1,120 @@
+// Value types for access control: registration, links, sessions, the login rate limit and the audit log. The
+// enumerators' numbers are also used in the log and in the API, so they must not change.
+#pragma once
+
+#include <array>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "chat/model/types.h"
+
+namespace parley::chat {
+
+// Determines whether new accounts can be created.
+enum class Registration : std::uint8_t { open = 1, by_invitation = 2, closed = 3 };
+// An account's status: ordinary, admin or disabled.
+enum class Standing : std::uint8_t { member = 1, admin = 2, disabled = 3 };
+
+// Describes the client that a call came from.
+struct Origin {
+  static constexpr std::size_t kMaxBytes = 64;  // The limit for each of the three strings.
+  std::string address;
+  // The client's IPv4 address or IPv6 /64 prefix. Failed logins from the same network are counted together.
+  std::string network;
+  std::string device;
+  // The newest state format that all members support, if that is newer than `teams`. The command raises the
+  // state to this format right away, because a member might be unreachable when the format is first needed.
+  std::optional<StateFormat> format;
+  bool operator==(const Origin&) const = default;
+};
+
+// Refers to an account by name. If `id` is set, the name must still belong to that account (rule 17).
+struct Whom {
+  std::string name;
+  AccountId id;
+  bool operator==(const Whom&) const = default;
+};
+
+// The position of the entry that created the link.
+using LinkId = base::StrongId<struct LinkIdTag>;
+// The hash of the secret code in an invitation or password reset link. The code itself is never stored.
+struct LinkHash {
+  std::array<std::uint8_t, 32> bytes{};
+  bool operator==(const LinkHash&) const = default;
+};
+// Ignores the code's case and any whitespace around it.
+[[nodiscard]] LinkHash hash_of_code(std::string_view code);
+
+struct Link {
+  LinkId id;
+  std::string resets;      // The name of the account whose password the link resets. Empty for an invitation.
+  std::string created_by;  // Empty if the operator created the link.
+  std::int64_t expires_at_unix_ms = 0;
+  std::uint32_t uses_left = 0;
+};
+
+// Identifies a session in the list of sessions that users see. It cannot be used to authenticate.
+using SessionId = base::StrongId<struct SessionIdTag>;
+[[nodiscard]] SessionId id_of(const SessionHash& session);
+
+struct SessionView {
+  SessionId id;
+  std::string address;
+  std::string device;
+  std::int64_t created_at_unix_ms = 0;
+  std::int64_t renewed_at_unix_ms = 0;
+};
+
+// A hash of the account name in a login attempt. Failed logins are counted under this key whether or not an
+// account has that name. The name itself is not stored, because users sometimes type their password into the
+// name field.
+using NameKey = base::StrongId<struct NameKeyTag, std::uint32_t>;
+[[nodiscard]] NameKey key_of_name(std::string_view name);
+
+// The state of the login rate limit for one network and one account name.
+struct GuessBudget {
+  std::optional<std::int64_t> spent_until_unix_ms;  // Absent if a login attempt is allowed now.
+  // Orders waiting password checks, lowest first. It grows with the network's recent failed logins, and is 0
+  // only for a known address of the account with no failed login for this name.
+  std::size_t suspicion = 0;
+};
+
+// The kind of an entry in the audit log.
+enum class Action : std::uint8_t {
+  registered = 1,
+  logged_in = 2,
+  logged_out = 3,
+  changed_password = 4,
+  deleted_account = 5,
+  reset_password = 6,
+  wrong_password = 7,
+  ended_sessions = 8,
+  opened_registration = 9,
+  required_invitations = 10,
+  closed_registration = 11,
+  created_invitation = 12,
+  created_reset_link = 13,
+  revoked_link = 14,
+  made_member = 15,
+  made_admin = 16,
+  disabled = 17,
+  set_file_limits = 18,
+  deleted_files = 19,
+};
+
+struct AuditEntry {
+  Position position;
+  std::int64_t at_unix_ms = 0;
+  Action action{};
+  AccountId actor;  // None for the operator or an unauthenticated caller.
+  AccountId subject;
+  LinkId link;
+  std::string address;
+  std::string device;
+  std::string actor_name;
+  std::string subject_name;
+};
+
+}  // namespace parley::chat

@@ -1,0 +1,166 @@
+#include "chat/model/command_result.h"
+
+#include <algorithm>
+#include <array>
+#include "base/ensure.h"
+#include "chat/model/errors.h"
+
+namespace parley::chat {
+namespace {
+
+using base::Code;
+using base::Error;
+
+Error outside_window(bool is_forgotten) {
+  if (is_forgotten) {
+    return base::outcome_unknown(
+        Code::failed_precondition, "REQUEST_ID_FORGOTTEN",
+        "This request is too old: nobody knows any more whether it was done. Look, then send it again with a "
+        "new request_id.");
+  }
+  Error error =
+      base::refused(Code::failed_precondition, "REQUEST_ID_AHEAD",
+                    "This request_id is more than 60 s ahead of the cluster's time. Set the clock, or make "
+                    "the id from server_time.");
+  error.limit = "60 s";
+  return error;
+}
+
+struct VerdictWords {
+  Verdict verdict;
+  Code code;
+  const char* reason;
+  const char* field;
+  const char* message;
+};
+constexpr auto kVerdictWords = std::to_array<VerdictWords>({
+    {Verdict::name_taken, Code::already_exists, "NAME_TAKEN", "name", "This name is taken."},
+    {Verdict::no_such_messages, Code::not_found, "MESSAGES_NOT_FOUND", "message_ids",
+     "You have none of these messages."},
+    {Verdict::too_many_guesses, Code::resource_exhausted, "TOO_MANY_GUESSES", "password",
+     "Too many wrong passwords. Try again in 15 minutes."},
+    {Verdict::invitation_needed, Code::permission_denied, "INVITATION_NEEDED", "invitation",
+     "New accounts need an invitation. Ask an admin for a link."},
+    {Verdict::registration_closed, Code::permission_denied, "REGISTRATION_CLOSED", "",
+     "Registration is closed: this chat takes no new accounts until an admin changes that."},
+    {Verdict::no_such_link, Code::not_found, "LINK_NOT_FOUND", "",
+     "This link is used up, expired, revoked or incomplete. An admin can make a new one."},
+    {Verdict::account_disabled, Code::permission_denied, "ACCOUNT_DISABLED", "",
+     "This account is disabled. An admin can enable it again."},
+    {Verdict::not_admin, Code::permission_denied, "NOT_ADMIN", "", "Only an admin may do this."},
+    {Verdict::no_such_session, Code::not_found, "SESSION_NOT_FOUND", "session_id",
+     "There is no such session; it may have ended."},
+    {Verdict::own_standing, Code::failed_precondition, "OWN_STANDING", "name",
+     "You cannot do this to your own account. Another admin can."},
+    {Verdict::too_many_links, Code::failed_precondition, "TOO_MANY_LINKS", "",
+     "200 links are open, which is the limit. Revoke some."},
+    {Verdict::no_such_room, Code::not_found, "ROOM_NOT_FOUND", "room_id", "Room does not exist."},
+    {Verdict::room_name_taken, Code::already_exists, "ROOM_NAME_TAKEN", "name",
+     "There is a room of this name already."},
+    {Verdict::not_in_room, Code::permission_denied, "NOT_IN_ROOM", "",
+     "You are not in this room. Join it first."},
+    {Verdict::not_owner, Code::permission_denied, "NOT_OWNER", "", "Only an owner of the room may do this."},
+    {Verdict::no_such_member, Code::not_found, "MEMBER_NOT_FOUND", "account_ids",
+     "Somebody whom you named is not in this room."},
+    {Verdict::room_archived, Code::failed_precondition, "ROOM_ARCHIVED", "",
+     "This room is archived. An owner can bring it back."},
+    {Verdict::too_many_seats, Code::failed_precondition, "TOO_MANY_MEMBERS", "",
+     "A room has at most 10,000 members, and a person at most 1,000 rooms."},
+    {Verdict::last_owner, Code::failed_precondition, "LAST_OWNER", "",
+     "A room needs an owner. Make somebody else one first."},
+    {Verdict::no_such_message, Code::not_found, "MESSAGE_NOT_FOUND", "message_id",
+     "You have no such message, or it was deleted."},
+    {Verdict::not_author, Code::permission_denied, "NOT_AUTHOR", "", "Only its author may change a message."},
+    {Verdict::too_late, Code::failed_precondition, "TOO_LATE", "", "A message can be changed for 24 hours."},
+    {Verdict::too_many_edits, Code::failed_precondition, "TOO_MANY_EDITS", "",
+     "A message can be edited 20 times."},
+    {Verdict::too_many_reactions, Code::failed_precondition, "TOO_MANY_REACTIONS", "",
+     "A message takes 400 reactions, of 20 kinds."},
+    {Verdict::too_many_pins, Code::failed_precondition, "TOO_MANY_PINS", "",
+     "50 messages are pinned here, which is the limit."},
+    {Verdict::no_such_file, Code::not_found, "FILE_NOT_FOUND", "file_id",
+     "You have no such file, or it was deleted."},
+    {Verdict::file_too_large, Code::failed_precondition, "FILE_TOO_LARGE", "size_bytes",
+     "This file is larger than this chat allows."},
+    {Verdict::account_full, Code::failed_precondition, "ACCOUNT_FULL", "",
+     "Your space for files has no room for this one. Delete some, or ask an admin for more."},
+    {Verdict::cluster_full, Code::failed_precondition, "CLUSTER_FULL", "",
+     "This chat's space for files has no room for this one. An admin can allow more."},
+    {Verdict::file_incomplete, Code::failed_precondition, "FILE_INCOMPLETE", "file_id",
+     "This file is not uploaded to its end."},
+    {Verdict::no_such_chunk, Code::invalid_argument, "INVALID_CHUNK", "data",
+     "A chunk is 262,144 bytes at a multiple of that, the file's rest, or its whole preview."},
+    {Verdict::chunk_differs, Code::failed_precondition, "CHUNK_DIFFERS", "data",
+     "Other bytes were written to this place of the file. Upload it anew."},
+    {Verdict::too_many_uses, Code::failed_precondition, "TOO_MANY_USES", "file_id",
+     "A file can be sent 100 times. Upload it anew."},
+    {Verdict::no_picture, Code::invalid_argument, "NOT_A_PICTURE", "file_id",
+     "A picture is a PNG, JPEG, GIF, WebP or AVIF of up to 262 KB."},
+    {Verdict::last_admin, Code::failed_precondition, "LAST_ADMIN", "",
+     "This account is the chat's only admin. Make another account an admin first."},
+    {Verdict::too_many_additions, Code::failed_precondition, "TOO_MANY_ADDITIONS", "account_ids",
+     "One of these people is already in 900 rooms, or has not yet read 200 rooms that you added them to. "
+     "Ask them to read or leave some rooms, or ask an admin to add them."},
+    {Verdict::too_many_hidden_pins, Code::failed_precondition, "TOO_MANY_PINS", "",
+     "This conversation has reached its limit of 250 pins, most of them on messages that you cannot see. Ask "
+     "a member who can see those messages to unpin some."},
+});
+
+}  // namespace
+
+Error error_of(Verdict verdict) {
+  switch (verdict) {
+    case Verdict::no_such_account:
+      return account_not_found();
+    case Verdict::no_such_recipient:
+      return recipient_not_found();
+    case Verdict::session_ended:
+      return session_ended();
+    case Verdict::password_changed:
+      return wrong_name_or_password();
+    case Verdict::request_id_reused:
+    // The caller sees this verdict only if the password is wrong, and must learn nothing about the first
+    // request.
+    case Verdict::created_before:
+      return request_id_reused();
+    case Verdict::request_id_forgotten:
+      return outside_window(true);
+    case Verdict::request_id_ahead:
+      return outside_window(false);
+    default:
+      break;
+  }
+  const auto* const words = std::ranges::find(kVerdictWords, verdict, &VerdictWords::verdict);
+  base::ensure(words != kVerdictWords.end(), "every verdict but done has its words");
+  Error error = base::refused(words->code, words->reason, words->message);
+  error.field = words->field;
+  return error;
+}
+
+bool is_final(Verdict verdict) {
+  switch (verdict) {
+    case Verdict::session_ended:
+    case Verdict::password_changed:
+    case Verdict::request_id_reused:
+    case Verdict::request_id_ahead:
+    case Verdict::created_before:
+    case Verdict::too_many_guesses:
+      return false;
+    default:
+      return true;
+  }
+}
+
+Error to_error(const CommandResult& result) {
+  Error error = error_of(result.verdict);
+  if (is_final(result.verdict)) {
+    error.position = result.position;
+  }
+  if (result.verdict == Verdict::request_id_forgotten || result.verdict == Verdict::request_id_ahead) {
+    error.field = "request_id";
+    error.server_time_unix_ms = result.server_time_unix_ms;
+  }
+  return error;
+}
+
+}  // namespace parley::chat

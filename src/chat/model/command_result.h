@@ -1,0 +1,104 @@
+// The result of applying a command. It depends only on the state and the command (rule 3). The state stores a
+// small part of the result under the request id, and rebuilds the full result for a retry from that part and
+// the repeated request.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "base/error.h"
+#include "chat/model/types.h"
+
+namespace parley::chat {
+
+// Says whether a command succeeded and, if it did not, why it was refused. A refused command changes nothing
+// except its stored result. The exception is WrongPassword, which records a failed login. to_error() converts
+// a refusal to an API error. The numbers are stored in the state and sent between nodes.
+enum class Verdict : std::uint8_t {
+  done = 0,
+  name_taken = 1,
+  no_such_recipient = 2,
+  no_such_messages = 3,  // The caller may not act on any of the given message ids.
+  session_ended = 4,     // Not stored (rule 4).
+  // The password was wrong, or it has changed since it was verified. Not stored.
+  password_changed = 5,
+  // The request id was already used for different content. Not stored.
+  request_id_reused = 6,
+  // The request id is so old that its stored result may have been deleted, so the outcome is unknown. This
+  // verdict is final, because such an id is never accepted again.
+  request_id_forgotten = 7,
+  // The time in the request id is more than 60 s in the future. Not stored: deleting the result later would
+  // move the window of acceptable ids that far into the future.
+  request_id_ahead = 8,
+  // An earlier attempt of this CreateAccount created `account` at `position`, but with a different token. The
+  // node must verify the password and then open a session with LogIn, or else return to_error() (rule 5).
+  created_before = 9,
+  // The login rate limit was reached. This does not reveal whether the password was correct. Not stored.
+  too_many_guesses = 10,
+  // All the following verdicts are stored. Their error messages are in the .cc file.
+  invitation_needed = 11,
+  registration_closed = 12,
+  no_such_link = 13,
+  account_disabled = 14,
+  not_admin = 15,
+  no_such_account = 16,
+  no_such_session = 17,
+  own_standing = 18,
+  too_many_links = 19,
+  no_such_room = 20,
+  room_name_taken = 21,
+  not_in_room = 22,
+  not_owner = 23,
+  no_such_member = 24,
+  room_archived = 25,
+  too_many_seats = 26,
+  last_owner = 27,
+  no_such_message = 28,
+  not_author = 29,
+  too_late = 30,
+  too_many_edits = 31,
+  too_many_reactions = 32,
+  too_many_pins = 33,
+  no_such_file = 34,
+  file_too_large = 35,
+  account_full = 36,
+  cluster_full = 37,
+  file_incomplete = 38,
+  no_such_chunk = 39,
+  chunk_differs = 40,
+  too_many_uses = 41,
+  no_picture = 42,
+  last_admin = 43,
+  too_many_additions = 44,
+  too_many_hidden_pins = 45,
+};
+inline constexpr Verdict kNewestVerdict = Verdict::too_many_hidden_pins;
+
+struct CommandResult {
+  Verdict verdict = Verdict::done;
+  Position position;      // The entry that decided the result. For a retry, this is the original entry.
+  bool is_retry = false;  // Whether the result was rebuilt from a stored result.
+  AccountId account;      // The account that was created, or that ran the command.
+  std::string account_name;
+  std::int64_t created_at_unix_ms = 0;  // Set for CreateAccount and LogIn.
+  // When the session expires (CreateAccount, LogIn) or the link expires (MakeLink). This wall time is only
+  // for display, because cluster time decides the actual expiry.
+  std::int64_t session_expires_at_unix_ms = 0;
+  Message message;                     // Set for SendMessage. It lacks the details and the room's name.
+  std::vector<MessageId> message_ids;  // The messages that MarkRead or DeleteMessages applied to.
+  // A time that is acceptable in a new request id. It is normally the command's wall time.
+  std::int64_t server_time_unix_ms = 0;
+  bool operator==(const CommandResult&) const = default;
+};
+
+// Whether every retry with the same request id gets the same verdict. A verdict that is not final applies
+// only to this attempt (rule 6).
+[[nodiscard]] bool is_final(Verdict verdict);
+
+// Converts a refusal to an API error. The error includes the position if the verdict is final.
+[[nodiscard]] base::Error to_error(const CommandResult& result);
+// Like to_error(), but without a position. Reads use this function, because they have no log entry.
+[[nodiscard]] base::Error error_of(Verdict verdict);
+
+}  // namespace parley::chat

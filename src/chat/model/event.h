@@ -1,0 +1,118 @@
+// The events that the state machine produces for this node's watchers. Events are ordered by position, and a
+// watcher is shown at most one event for each position. A SharedEvent is immutable, so any thread may read
+// it.
+#pragma once
+
+#include <algorithm>
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <variant>
+#include <vector>
+
+#include "chat/model/room_types.h"
+#include "chat/model/types.h"
+
+namespace parley::chat {
+
+struct MessageSent {
+  Message message;  // Includes the request id, which must be shown only to the author.
+  bool operator==(const MessageSent&) const = default;
+};
+// Messages were marked as read. The reader's event lists all of them. Each sender's event lists only the
+// messages of that sender.
+struct MessagesRead {
+  std::vector<MessageId> message_ids;
+  std::string reader_name;
+  bool operator==(const MessagesRead&) const = default;
+};
+struct MessagesDeleted {
+  std::vector<MessageId> message_ids;
+  bool operator==(const MessagesDeleted&) const = default;
+};
+struct AccountGone {
+  AccountId account;
+  std::string name;
+  bool operator==(const AccountGone&) const = default;
+};
+// An internal event that is never sent to clients. It ends the watches of `sessions`. If that list is empty,
+// it ends the watches of all the account's sessions except `kept`.
+struct SessionsEnded {
+  std::vector<SessionHash> sessions;
+  SessionHash kept;
+  bool operator==(const SessionsEnded&) const = default;
+};
+
+struct MessageChanged {
+  Message message;
+  MessageChange change{};
+  std::string actor_name;
+  std::string emoji;
+  bool operator==(const MessageChanged&) const = default;
+};
+struct RoomChanged {
+  Room room;
+  MemberChange change{};
+  std::string actor_name;
+  std::vector<AccountId> accounts;
+  FileId picture;
+  bool operator==(const RoomChanged&) const = default;
+};
+// A member's own read position or mute setting has changed. Only that member receives the event.
+struct SeatChanged {
+  RoomId room;
+  MessageId read_up_to;
+  bool is_muted = false;
+  bool operator==(const SeatChanged&) const = default;
+};
+// Every account receives this event.
+struct ProfileChanged {
+  Profile profile;
+  bool operator==(const ProfileChanged&) const = default;
+};
+
+// The part of a room membership that decides which of the room's events the member receives.
+struct Listener {
+  AccountId account;
+  Position since;         // The position at which the account joined.
+  MessageId reads_after;  // The member sees only messages with a higher id.
+  bool operator==(const Listener&) const = default;
+};
+// A room's members, sorted by account id. All events of a room share one list until the membership changes,
+// so the cost of creating an event does not depend on the number of members.
+using Listeners = Shared<std::vector<Listener>>;
+
+// Returns nullptr if `account` is not in the list.
+[[nodiscard]] inline const Listener* find_listener(const Listeners& all, AccountId account) {
+  const auto found = std::ranges::lower_bound(*all, account, {}, &Listener::account);
+  return found != all->end() && found->account == account ? &*found : nullptr;
+}
+
+struct Event {
+  Position position;
+  std::vector<AccountId> audience;  // The accounts whose watchers receive the event.
+  AccountId author;                 // Only this account's watchers are shown `request_id`.
+  std::string request_id;
+  std::variant<MessageSent, MessagesRead, MessagesDeleted, AccountGone, SessionsEnded, MessageChanged,
+               RoomChanged, SeatChanged, ProfileChanged>
+      what;
+  Listeners room;  // Set instead of `audience` if the event goes to a room's members.
+  bool operator==(const Event&) const = default;
+
+  [[nodiscard]] bool is_for_everybody() const { return std::holds_alternative<ProfileChanged>(what); }
+  [[nodiscard]] bool is_for(const Listener& member) const {
+    const auto* const changed = std::get_if<MessageChanged>(&what);
+    return member.since <= position && (changed == nullptr || changed->message.id > member.reads_after);
+  }
+  [[nodiscard]] bool is_for(AccountId account) const {
+    if (room) {
+      const Listener* const member = find_listener(room, account);
+      return member != nullptr && is_for(*member);
+    }
+    return is_for_everybody() || std::ranges::find(audience, account) != audience.end();
+  }
+};
+
+using SharedEvent = std::shared_ptr<const Event>;
+
+}  // namespace parley::chat

@@ -1,0 +1,70 @@
+// Lanes: the groups into which a conversation's messages are indexed. Private to chat.
+//
+// A message in a direct conversation belongs to exactly one lane, which is a combination of four bits: which
+// of the two accounts sent the message, whether it was read, and whether the sender or the recipient has
+// deleted it from their own view. Every list of messages is a merge by id of a few whole lanes. A query
+// therefore never has to skip rows, and unread messages need no separate index.
+#pragma once
+
+#include <cstdint>
+#include <vector>
+
+#include "chat/model/types.h"
+
+namespace parley::chat {
+
+using Lane = std::int64_t;
+inline constexpr Lane kLaneRead = 1;
+inline constexpr Lane kLaneHiddenFromRecipient = 2;
+inline constexpr Lane kLaneHiddenFromSender = 4;
+inline constexpr Lane kLaneFromHigh = 8;  // The sender is the account with the higher id.
+// The lane of all messages in a room. Read positions in a room are stored in the room memberships instead.
+inline constexpr Lane kLaneOfRoom = 16;
+
+// The two accounts of a direct conversation, ordered by id. They are equal for messages to oneself.
+struct Pair {
+  AccountId low;
+  AccountId high;
+  auto operator<=>(const Pair&) const = default;
+
+  [[nodiscard]] bool is_self() const { return low == high; }
+  [[nodiscard]] bool has(AccountId account) const { return account == low || account == high; }
+  [[nodiscard]] AccountId peer_of(AccountId account) const { return account == low ? high : low; }
+};
+
+[[nodiscard]] inline Pair pair_of(AccountId a, AccountId b) { return a < b ? Pair{a, b} : Pair{b, a}; }
+
+// Returns the lane of a new message from `sender`: unread, and hidden from neither account.
+[[nodiscard]] inline Lane lane_from(const Pair& pair, AccountId sender) {
+  return sender == pair.high && !pair.is_self() ? kLaneFromHigh : 0;
+}
+[[nodiscard]] inline AccountId sender_in(const Pair& pair, Lane lane) {
+  return (lane & kLaneFromHigh) != 0 ? pair.high : pair.low;
+}
+[[nodiscard]] inline AccountId recipient_in(const Pair& pair, Lane lane) {
+  return (lane & kLaneFromHigh) != 0 ? pair.low : pair.high;
+}
+
+// Returns the lanes of the messages that `account` has received and has not deleted.
+[[nodiscard]] inline std::vector<Lane> received_lanes(const Pair& pair, AccountId account, bool unread_only) {
+  if (pair.is_self()) {
+    return unread_only ? std::vector<Lane>{} : std::vector<Lane>{kLaneRead};
+  }
+  const Lane from = lane_from(pair, pair.peer_of(account));
+  if (unread_only) {
+    return {from, from | kLaneHiddenFromSender};
+  }
+  return {from, from | kLaneRead, from | kLaneHiddenFromSender, from | kLaneHiddenFromSender | kLaneRead};
+}
+
+// Returns the lanes of the messages that `account` has sent and has not deleted.
+[[nodiscard]] inline std::vector<Lane> sent_lanes(const Pair& pair, AccountId account) {
+  if (pair.is_self()) {
+    return {};  // Messages to oneself are already covered by received_lanes().
+  }
+  const Lane from = lane_from(pair, account);
+  return {from, from | kLaneRead, from | kLaneHiddenFromRecipient,
+          from | kLaneHiddenFromRecipient | kLaneRead};
+}
+
+}  // namespace parley::chat

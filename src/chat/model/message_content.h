@@ -1,0 +1,29 @@
+// Rules about a message's content. They are shared by the state and by the code that keeps copies of messages
+// outside of the state.
+#pragma once
+
+#include <algorithm>
+#include <cstddef>
+#include <string>
+
+#include "chat/model/room_types.h"
+
+namespace parley::chat {
+
+// Returns the part of `body` that a quote shows: at most 200 bytes, without cutting a UTF-8 character.
+[[nodiscard]] inline std::string quote_text(const std::string& body) {
+  constexpr std::size_t kQuoteBytes = 200;
+  std::size_t end = std::min(body.size(), kQuoteBytes);
+  while (end > 0 && (static_cast<unsigned char>(body[end]) & 0xc0U) == 0x80U) {
+    --end;
+  }
+  return body.substr(0, end);
+}
+
+// Whether the change affects the message's body or its files.
+[[nodiscard]] inline bool changes_content(MessageChange change) {
+  return change != MessageChange::react && change != MessageChange::unreact && change != MessageChange::pin &&
+         change != MessageChange::unpin;
+}
+
+}  // namespace parley::chat

@@ -1,0 +1,97 @@
+// Value types for rooms, profiles and changes to messages. The enumerators' numbers are also used in the log
+// and in the API, so they must not change.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "chat/model/types.h"
+
+namespace parley::chat {
+
+// A name as it is displayed, with a normalized key for comparing and searching. The key is computed before
+// the command is proposed, because nodes may have different versions of the Unicode tables.
+struct FoldedName {
+  std::string shown;
+  std::string key;
+  bool operator==(const FoldedName&) const = default;
+};
+
+enum class MemberChange : std::uint8_t { none = 0, add = 1, remove = 2, make_owner = 3, make_member = 4 };
+enum class MessageChange : std::uint8_t {
+  edit = 1,
+  retract = 2,
+  react = 3,
+  unreact = 4,
+  pin = 5,
+  unpin = 6,
+  delete_file = 7,  // Occurs only in events, never in a ChangeMessage command.
+};
+
+struct Room {
+  RoomId id;
+  std::string name;
+  std::string topic;
+  bool by_invitation = false;  // Whether the room is private.
+  bool hides_past = false;     // Whether new members see only the messages sent after they joined.
+  bool is_archived = false;
+  std::uint32_t member_count = 0;
+  bool operator==(const Room&) const = default;
+};
+
+// Records that an account is a member of a room. The fields are the columns of the SQL table `seat`.
+struct Seat {
+  RoomId room;
+  AccountId account;
+  Position since;         // The position at which the account joined.
+  MessageId reads_after;  // The member sees only messages with a higher id. None if the member sees all.
+  MessageId read_up_to;
+  bool is_owner = false;
+  bool is_muted = false;
+};
+
+// A room as one account, the viewer, sees it.
+struct RoomView {
+  RoomId id;
+  Room room;
+  // The viewer's membership, if any. The counts and the last message below are also specific to the viewer.
+  std::optional<Seat> seat;
+  std::uint32_t unread_count = 0;
+  std::uint32_t mention_count = 0;
+  Quote last_message;
+  FileId picture;  // The same for all viewers.
+};
+
+struct Profile {
+  AccountId account;
+  std::string name;
+  std::string display_name;
+  std::string about;
+  bool is_alive = false;  // False if the account was deleted.
+  FileId picture;
+  bool operator==(const Profile&) const = default;
+};
+
+struct MemberView {
+  AccountId account;
+  Profile profile;
+  bool is_owner = false;
+};
+
+// A text that a message had before an edit.
+struct EarlierText {
+  std::string body;
+  std::int64_t written_at_unix_ms = 0;
+};
+
+// A message with its edit history and, in a room, the members who have read it.
+struct MessageStory {
+  Message message;
+  std::vector<EarlierText> earlier;
+  std::vector<std::string> read_by;  // The names of the first base::kMaxNamesShown readers.
+  std::uint32_t read_by_count = 0;
+};
+
+}  // namespace parley::chat

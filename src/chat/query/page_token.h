@@ -1,0 +1,31 @@
+// Page tokens, with which a client requests the next page of a list. Private to src/chat.
+//
+// A token consists of a cursor, which is the key of the last row on the page, and a keyed hash of the cursor,
+// the cluster id and the query. It is therefore valid only for the same query in the same cluster. Tokens are
+// encoded as base64url without padding.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "base/ids.h"
+#include "chat/model/session_token.h"
+
+namespace parley::chat {
+
+struct PageScope {
+  TokenKey key;
+  base::ClusterId cluster_id;
+  std::string query;  // Identifies the list, e.g. by its kind, caller and filters, but not the page.
+};
+
+[[nodiscard]] std::string make_page_token(const PageScope& scope, std::string_view cursor);
+// Returns the token's cursor, or nullopt if the token is malformed or was made for another scope.
+[[nodiscard]] std::optional<std::string> open_page_token(const PageScope& scope, std::string_view token);
+
+// Variants of the two functions above for a cursor that is an id. An empty token decodes to id 0.
+[[nodiscard]] std::string token_after(const PageScope& scope, std::uint64_t id);
+[[nodiscard]] std::optional<std::uint64_t> last_of_page(const PageScope& scope, std::string_view token);
+
+}  // namespace parley::chat

@@ -1,0 +1,192 @@
+// Reader answers queries from a read-only connection to the state.
+//
+// All queries between begin() and end() see the same read snapshot, so a caller's token is checked against
+// the same state as the data that it reads (rule 4). Only one thread may use a Reader at a time. A snapshot
+// must not be held for more than 1 second, because it keeps SQLite from restarting its WAL.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/error.h"
+#include "base/request_id.h"
+#include "chat/commands/command.h"
+#include "chat/model/command_result.h"
+#include "chat/model/event.h"
+#include "chat/model/session_token.h"
+#include "chat/model/types.h"
+#include "chat/state_machine.h"
+
+namespace parley::chat {
+
+struct SessionInfo {
+  AccountId account;
+  std::string account_name;
+  bool is_renewable = false;                // RenewSession would extend the session.
+  bool was_renewed = false;                 // If true, all members must have supported RenewSession.
+  StateFormat format = StateFormat::first;  // The state format of the read snapshot.
+};
+// The data that is needed to verify a password. Argon2id takes tens of milliseconds, so the verification must
+// happen outside any read snapshot.
+struct Credentials {
+  Account account;
+  std::string password_hash;
+  PasswordVersion version;
+};
+struct NodeAddresses {
+  base::NodeId node;
+  base::Incarnation incarnation;
+  std::string peer_address;
+  std::string client_address;
+  std::string http_address;
+};
+struct PageRequest {
+  std::int32_t page_size = 0;  // Zero selects the default; values above the maximum are capped.
+  std::string page_token;      // Empty for the first page.
+};
+template <class T>
+struct Page {
+  std::vector<T> items;
+  std::string next_page_token;  // Empty on the last page.
+};
+// Selects the messages of one conversation, given by either `peer` or `conversation`. If neither is set, the
+// query selects the caller's inbox: the messages received in all direct conversations.
+struct MessageQuery {
+  std::string peer;             // The name of the other account in a direct conversation.
+  ConversationId conversation;  // A direct conversation or a room.
+  bool unread_only = false;
+  bool newest_first = false;
+  PageRequest page;
+  MessageId beyond;  // If set, the first page starts after this message, in the order of the list.
+  bool pinned_only = false;
+};
+struct ConversationRow {
+  ConversationId id;
+  std::string peer_name;
+  bool peer_gone = false;  // The peer's account is deleted.
+  Message last_message;
+  std::uint32_t unread_count = 0;
+};
+struct UnreadRow {
+  ConversationId conversation;
+  std::string peer_name;
+  std::uint32_t unread_count = 0;
+};
+struct UnreadPage {
+  Page<UnreadRow> page;
+  std::uint64_t total = 0;  // The unread messages in all direct conversations, not only on this page.
+};
+
+// The events of all accounts in a range of positions. Each event's audience determines who may see it.
+struct Replay {
+  // In position order. Events with the same position have disjoint audiences.
+  std::vector<SharedEvent> events;
+  Position through;  // `events` is complete up to this position; the next query continues here.
+};
+
+class Reader {
+ public:
+  [[nodiscard]] static StateResult<std::unique_ptr<Reader>> open(const StateOptions& options);
+  [[nodiscard]] static StateResult<std::unique_ptr<Reader>> open_for_test(const StateOptions& options,
+                                                                          const FormatLimits& limits);
+  ~Reader();
+  Reader(const Reader&) = delete;
+  Reader& operator=(const Reader&) = delete;
+
+  // Starts a read snapshot that contains everything that the state machine has committed.
+  [[nodiscard]] StateResult<void> begin();
+  void end();
+  [[nodiscard]] Position applied() const;            // The last position that the snapshot contains.
+  [[nodiscard]] base::ClusterId cluster_id() const;  // None before the bootstrap entry is applied.
+  [[nodiscard]] std::optional<TokenKey> token_key() const;
+  [[nodiscard]] StateFormat format() const;
+
+  // The queries below may only be called between begin() and end(). They return a base::Error for an invalid
+  // request, such as a bad page token, a bad pattern or an unknown account. A disk or SQLite failure is
+  // returned as Code::unavailable with the reason STATE_UNREADABLE.
+  //
+  // session() returns nullopt if the session is unknown or expired, or if its account is deleted.
+  [[nodiscard]] base::Result<std::optional<SessionInfo>> session(const SessionHash& hash);
+  [[nodiscard]] base::Result<std::optional<Credentials>> credentials(std::string_view name);
+  [[nodiscard]] base::Result<std::optional<Credentials>> credentials(AccountId account);
+  [[nodiscard]] base::Result<Account> account(std::string_view name);  // NOT_FOUND if the name is unknown.
+  [[nodiscard]] base::Result<Page<Account>> accounts(AccountId caller, std::string_view glob,
+                                                     const PageRequest& page);
+  [[nodiscard]] base::Result<Page<Message>> messages(AccountId caller, const MessageQuery& query);
+  [[nodiscard]] base::Result<Page<ConversationRow>> conversations(AccountId caller, const PageRequest& page);
+  [[nodiscard]] base::Result<UnreadPage> unread_counts(AccountId caller, const PageRequest& page);
+  [[nodiscard]] base::Result<std::vector<NodeAddresses>> nodes();
+
+  // Returns a message with its edit history and, in a room, the members who have read it.
+  [[nodiscard]] base::Result<MessageStory> message(AccountId caller, MessageId id);
+  // Looks up a room by `id` or, if `id` is none, by `key`, the folded form of its name.
+  [[nodiscard]] base::Result<RoomView> room(AccountId caller, RoomId id, const std::string& key);
+  [[nodiscard]] base::Result<Page<RoomView>> rooms(AccountId caller, bool joined_only,
+                                                   const PageRequest& page);
+  [[nodiscard]] base::Result<Page<MemberView>> members(AccountId caller, RoomId room,
+                                                       const PageRequest& page);
+  [[nodiscard]] base::Result<std::vector<Profile>> profiles(const std::vector<AccountId>& accounts);
+  // Returns the profiles whose name or display name contains `search_text`.
+  [[nodiscard]] base::Result<Page<Profile>> people(std::string_view typed, const PageRequest& page);
+
+  [[nodiscard]] base::Result<FileView> file(AccountId caller, FileId id);
+  // Returns the hash of a chunk, or nullopt if the file has no such chunk. Fails if the upload is incomplete.
+  [[nodiscard]] base::Result<std::optional<base::BlobHash>> chunk(AccountId caller, FileId id,
+                                                                  ChunkNumber number);
+  // Returns the messages that have files, newest first. Uses only `peer`, `conversation` and `page` of
+  // `query`.
+  [[nodiscard]] base::Result<Page<Message>> messages_with_files(AccountId caller, const MessageQuery& query);
+  [[nodiscard]] base::Result<Page<File>> uploads(AccountId caller, const PageRequest& page);
+  [[nodiscard]] base::Result<FileSpace> file_space(AccountId caller);
+  // The service checks that the caller of these two queries is an admin.
+  [[nodiscard]] base::Result<Page<FileUsage>> file_usage(const PageRequest& page);
+  [[nodiscard]] base::Result<Page<AccountFile>> account_files(const Whom& owner, const PageRequest& page);
+  // Returns the blobs that the state references in whole buckets, starting at `first_bucket`. It stops after
+  // the bucket that brings the result to 2,000 blobs or more.
+  [[nodiscard]] base::Result<base::NamedBlobs> blobs(unsigned first_shelf);
+  // Returns at most `limit` files that contain one of these blobs, in order of id. Checks no access rights.
+  [[nodiscard]] base::Result<std::vector<OwnedFile>> files_with_blobs(
+      const std::vector<base::BlobHash>& hashes, std::size_t limit);
+
+  // The following queries check no access rights. The service decides whether the caller may see the results.
+  [[nodiscard]] base::Result<Registration> registration();
+  [[nodiscard]] base::Result<Standing> standing(AccountId account);
+  [[nodiscard]] base::Result<std::vector<Link>> links();
+  [[nodiscard]] base::Result<Link> link(const LinkHash& hash);
+  [[nodiscard]] base::Result<std::vector<SessionView>> sessions(AccountId account);
+  [[nodiscard]] base::Result<Page<AuditEntry>> audit_log(bool admins_only, const PageRequest& page);
+  // Predicts whether the registration setting and the command's link would allow `command`, so that no
+  // password is hashed for a command that would be refused. `command` must be CreateAccount or ResetPassword.
+  [[nodiscard]] base::Result<Verdict> admission(const Command& command);
+  [[nodiscard]] base::Result<GuessBudget> guess_budget(NameKey name, AccountId account, const Origin& from);
+
+  // Returns the stored result for the command's request id, rebuilt for this command, if the result belongs
+  // to the command's account or session. When a write fails its token or password check, the service calls
+  // this in the same read snapshot, so that a retry still gets its first result (rule 5).
+  [[nodiscard]] base::Result<std::optional<CommandResult>> remembered(const Command& command);
+
+  // Returns the events of all accounts after `after`, up to `until` or the end of the snapshot, so that one
+  // scan can serve all resuming watches. Reads at most `limit` (and at most 1,000) rows each of messages and
+  // events. Returns nullopt if `after` is too old to replay, in which case the watch must be sent a resync.
+  [[nodiscard]] base::Result<std::optional<Replay>> events_between(Position after, Position until,
+                                                                   std::size_t limit);
+  // Like events_between(), but for a single account. Returns at most `limit` events, oldest first. Fewer than
+  // `limit` events means that the snapshot has no more.
+  [[nodiscard]] base::Result<std::optional<std::vector<SharedEvent>>> events_after(AccountId account,
+                                                                                   Position after,
+                                                                                   std::size_t limit);
+  // The lowest value of `after` from which events can still be replayed.
+  [[nodiscard]] base::Result<Position> oldest_replayable();
+
+ private:
+  friend class SearchIndex;
+  struct State;
+  explicit Reader(std::unique_ptr<State> state);
+  std::unique_ptr<State> state_;
+};
+
+}  // namespace parley::chat

@@ -1,0 +1,91 @@
+// Reader's queries about access control: registration, links, sessions, the audit log and failed logins.
+#include <ranges>
+
+#include "base/limits.h"
+#include "chat/query/reader_state.h"
+
+namespace parley::chat {
+namespace {
+
+Link to_link(Store& store, const LinkRow& row) {
+  return {row.id, store.name_of(row.resets), store.name_of(row.creator), row.expires_at_unix_ms,
+          row.uses_left};
+}
+
+}  // namespace
+
+base::Result<Registration> Reader::registration() {
+  return state_->query([&]() -> base::Result<Registration> { return state_->store.access.registration(); });
+}
+
+base::Result<Standing> Reader::standing(AccountId account) {
+  return state_->query([&]() -> base::Result<Standing> { return state_->store.access.standing(account); });
+}
+
+base::Result<std::vector<Link>> Reader::links() {
+  return state_->query([&]() -> base::Result<std::vector<Link>> {
+    std::vector<Link> links;
+    for (const LinkRow& row : state_->store.access.links(state_->now_ms())) {
+      links.push_back(to_link(state_->store, row));
+    }
+    return links;
+  });
+}
+
+base::Result<Link> Reader::link(const LinkHash& hash) {
+  return state_->query([&]() -> base::Result<Link> {
+    const auto row = state_->store.access.link(hash, state_->now_ms());
+    if (!row) {
+      return std::unexpected(error_of(Verdict::no_such_link));
+    }
+    return to_link(state_->store, *row);
+  });
+}
+
+base::Result<std::vector<SessionView>> Reader::sessions(AccountId account) {
+  return state_->query([&]() -> base::Result<std::vector<SessionView>> {
+    Store& store = state_->store;
+    const std::int64_t to_wall_ms = store.row.stamp.wall_unix_ms - state_->now_ms();
+    std::vector<SessionView> views;
+    for (const SessionRow& row : store.sessions.of(account) | std::views::reverse) {
+      const DeviceRow device =
+          store.access.device(row.hash).value_or(DeviceRow{.at_unix_ms = row.created_ms + to_wall_ms});
+      const std::int64_t renewed_ms = row.expires_ms - base::kSessionLifetime_ms;
+      if (row.expires_ms > state_->now_ms()) {
+        views.push_back({id_of(row.hash), device.address, device.name, device.at_unix_ms,
+                         row.was_renewed() ? renewed_ms + to_wall_ms : device.at_unix_ms});
+      }
+    }
+    return views;
+  });
+}
+
+base::Result<Page<AuditEntry>> Reader::audit_log(bool admins_only, const PageRequest& page) {
+  return state_->paged<AuditEntry>(admins_only ? "audit of admins" : "audit", page, &AuditEntry::position,
+                                   [&](Position last, std::size_t limit) {
+                                     return state_->store.audit.before(
+                                         last.is_none() ? applied().next() : last, admins_only, limit);
+                                   });
+}
+
+base::Result<Verdict> Reader::admission(const Command& command) {
+  return state_->query([&]() -> base::Result<Verdict> {
+    Store& store = state_->store;
+    if (store.results.find(request_key(command)->id, owner_of(command))) {
+      return Verdict::done;  // A retry must go to the log, which returns its stored result (rule 5).
+    }
+    if (const auto* const reset = std::get_if<ResetPassword>(&command)) {
+      const auto link = store.access.link(reset->link, state_->now_ms());
+      return link && !link->resets.is_none() ? Verdict::done : Verdict::no_such_link;
+    }
+    const auto admitted = store.access.admit(std::get<CreateAccount>(command).invitation, state_->now_ms());
+    return admitted ? Verdict::done : admitted.error();
+  });
+}
+
+base::Result<GuessBudget> Reader::guess_budget(NameKey name, AccountId account, const Origin& from) {
+  return state_->query(
+      [&]() -> base::Result<GuessBudget> { return state_->store.guess_budget(name, account, from); });
+}
+
+}  // namespace parley::chat

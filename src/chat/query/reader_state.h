@@ -1,0 +1,82 @@
+// The private members of Reader, and the helpers that its queries in the reader_*.cc files share. Private to
+// src/chat.
+#pragma once
+
+#include <memory>
+#include <string>
+#include <utility>
+
+#include "base/ensure.h"
+#include "base/little_endian.h"
+#include "chat/model/errors.h"
+#include "chat/model/format_limits.h"
+#include "chat/model/request_validation.h"
+#include "chat/query/page_token.h"
+#include "chat/query/reader.h"
+#include "chat/query/unread_counter.h"
+#include "chat/sqlite/sqlite.h"
+#include "chat/tables/store.h"
+#include "chat/tables/visibility_and_views.h"
+
+namespace parley::chat {
+
+struct Reader::State {
+  // Enough for the accounts in one page of results. Cached rows last for one snapshot only.
+  static constexpr std::size_t kCacheRows = 2'000;
+
+  State(std::unique_ptr<SQLite::Database> opened, const FormatLimits& with)
+      : db(std::move(opened)), limits(with), store(*db, kCacheRows) {}
+
+  // Runs `run` in the current read snapshot, and converts its exceptions to a STATE_UNREADABLE error.
+  template <class Query>
+  auto query(Query run) -> decltype(run()) {
+    base::ensure(in_snapshot, "a query runs between begin() and end()");
+    try {
+      return run();
+    } catch (const SQLite::Exception& thrown) {
+      return std::unexpected(state_unreadable(describe(thrown).error.what));
+    } catch (const StateFailure& thrown) {
+      return std::unexpected(state_unreadable(thrown.error.what));
+    }
+  }
+
+  // Runs a query for one page of items that are ordered by their id field `key`. `query_name` identifies the
+  // query in its page tokens. `fetch(last, limit)` must return at most `limit` items that follow the id
+  // `last`, which is none for the first page.
+  template <class Item, class Key>
+  base::Result<Page<Item>> paged(std::string what, const PageRequest& wanted, Key Item::* key, auto fetch) {
+    return query([&]() -> base::Result<Page<Item>> {
+      const auto size = check_page_size(wanted.page_size);
+      if (!size) {
+        return std::unexpected(size.error());
+      }
+      const PageScope bound = scope(std::move(what));
+      const auto last = last_of_page(bound, wanted.page_token);
+      if (!last) {
+        return std::unexpected(bad_page_token());
+      }
+      Page<Item> page{.items = fetch(Key(*last), static_cast<std::size_t>(*size) + 1)};
+      if (std::ssize(page.items) > *size) {
+        page.items.pop_back();
+        page.next_page_token = token_after(bound, (page.items.back().*key).value());
+      }
+      return page;
+    });
+  }
+
+  [[nodiscard]] std::int64_t now_ms() const { return store.row.stamp.cluster_time_ms; }
+
+  [[nodiscard]] PageScope scope(std::string query) const {
+    return {.key = derive_token_key(store.row.seed),
+            .cluster_id = store.row.cluster_id,
+            .query = std::move(query)};
+  }
+
+  std::unique_ptr<SQLite::Database> db;
+  FormatLimits limits;
+  Store store;
+  UnreadCounter unread;
+  bool in_snapshot = false;
+};
+
+}  // namespace parley::chat

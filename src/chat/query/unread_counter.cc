@@ -1,0 +1,40 @@
+#include "chat/query/unread_counter.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace parley::chat {
+
+std::uint32_t UnreadCounter::count(MessageTable& messages, const Seat& seat, MessageId last) {
+  Window& window = window_of(seat.room, last);
+  std::vector<MessageSender>& cached = window.newest_first;
+  const auto extend = [](std::vector<MessageSender>& newer, const std::vector<MessageSender>& older) {
+    const std::size_t taken = std::min(older.size(), base::kMaxUnreadCounted - newer.size());
+    newer.insert(newer.end(), older.begin(), older.begin() + static_cast<std::ptrdiff_t>(taken));
+    newer.shrink_to_fit();
+  };
+  if (last > window.last) {
+    auto newer = messages.senders_in_room(seat.room, window.last, last, base::kMaxUnreadCounted);
+    extend(newer, cached);
+    cached = std::move(newer);
+    window.last = last;
+  }
+  if (seat.read_up_to < window.after && cached.size() < base::kMaxUnreadCounted) {
+    extend(cached, messages.senders_in_room(seat.room, seat.read_up_to, window.after,
+                                            base::kMaxUnreadCounted - cached.size()));
+    window.after = seat.read_up_to;
+  }
+  return static_cast<std::uint32_t>(std::ranges::count_if(cached, [&seat](const MessageSender& message) {
+    return message.id > seat.read_up_to && message.sender != seat.account;
+  }));
+}
+
+UnreadCounter::Window& UnreadCounter::window_of(RoomId room, MessageId last) {
+  // After a failed commit, the state can be older than the cached window. Such a window is replaced.
+  if (const auto* const cached = windows_.find(room); cached != nullptr && (*cached)->last <= last) {
+    return **cached;
+  }
+  return *windows_.put(room, std::make_shared<Window>(Window{.after = last, .last = last}));
+}
+
+}  // namespace parley::chat

@@ -1,0 +1,40 @@
+// UnreadCounter counts the unread messages of a room's member. Private to src/chat.
+//
+// The count leaves out the member's own messages, and no index contains the sender, so counting from the
+// table reads up to 1,000 rows for each room. This class caches the ids and senders of a room's newest
+// messages instead. A room's messages are never deleted and never change their sender, so the cache stays
+// valid from one read snapshot to the next, and all members share it. Each Reader has its own UnreadCounter.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <vector>
+
+#include "base/limits.h"
+#include "chat/model/room_types.h"
+#include "chat/tables/bounded_cache.h"
+#include "chat/tables/message_table.h"
+
+namespace parley::chat {
+
+class UnreadCounter {
+ public:
+  // Counts other members' messages after `membership.read_up_to`, among the room's newest kMaxUnreadCounted
+  // messages. `last` is the room's last message in the current read snapshot.
+  [[nodiscard]] std::uint32_t count(MessageTable& messages, const Seat& seat, MessageId last);
+
+ private:
+  // All messages of a room with an id in (after, last], or the newest kMaxUnreadCounted of them.
+  struct Window {
+    MessageId after;
+    MessageId last;
+    std::vector<MessageSender> newest_first;
+  };
+
+  [[nodiscard]] Window& window_of(RoomId room, MessageId last);
+
+  // Large enough for all rooms of any one account. A full window takes 16 kB.
+  BoundedCache<RoomId, std::shared_ptr<Window>> windows_{base::kMaxRoomsPerAccount};
+};
+
+}  // namespace parley::chat

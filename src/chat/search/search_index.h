@@ -1,0 +1,74 @@
+// SearchIndex is a node's full-text index of all messages. It is a separate SQLite database with FTS5 tables,
+// which is updated from the state.
+//
+// The index is not replicated, and only supplies candidates: the state decides whether the caller may see
+// each one. An index that is missing, damaged or from another cluster is rebuilt. Used only on the search
+// thread.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "chat/query/reader.h"
+#include "chat/search/search_query.h"
+
+namespace parley::chat {
+
+// A matching message, with the messages just before and after it in its conversation.
+struct Hit {
+  Message message;
+  Quote before;
+  Quote after;
+};
+
+class SearchIndex {
+ public:
+  // Purging a shard of this size takes about 0.4 s, and a search visits up to 60 shards per million messages.
+  static constexpr std::size_t kShardBytes = 2UL * 1024 * 1024;
+
+  // If `path` is empty, the index is kept in memory.
+  explicit SearchIndex(std::string path, std::size_t shard_bytes = kShardBytes);
+  ~SearchIndex();
+  SearchIndex(const SearchIndex&) = delete;
+  SearchIndex& operator=(const SearchIndex&) = delete;
+
+  // `behind` means that messages or events remain to be indexed. `cleaning_up` means that only the messages
+  // of deleted accounts remain to be removed.
+  enum class Progress : std::uint8_t { behind, clearing_up, complete };
+  // With `changes_only`, the index applies edits and deletions but adds no new messages.
+  enum class Scope : std::uint8_t { everything, changes_only };
+  // Brings the index closer to the read snapshot of `reader`. One call takes a few tens of milliseconds.
+  [[nodiscard]] base::Result<Progress> follow(Reader& state, Scope scope = Scope::everything);
+
+  // Whether the file still contains words that advance() has removed from the search results.
+  [[nodiscard]] bool needs_purge() const;
+  // Erases such words from one shard (see search_shards.h) and from the WAL. Successive calls make one pass
+  // over the shards. Returns whether the pass has more shards to purge.
+  [[nodiscard]] base::Result<bool> purge_step();
+
+  // Returns the matches that `caller` may see, newest first. Finds only messages that are already indexed.
+  [[nodiscard]] base::Result<Page<Hit>> find(Reader& state, AccountId caller, const SearchQuery& query,
+                                             const PageRequest& page);
+  // Returns false if the index file has not been created yet or was deleted. Always true for an in-memory
+  // index.
+  [[nodiscard]] bool has_file() const;
+
+ private:
+  class File;
+  template <class T>
+  base::Result<T> with_file(Reader& state, auto work);
+  template <class T>
+  base::Result<T> catching_errors(auto work);
+  [[nodiscard]] base::Result<Page<Hit>> find_indexed(Reader& state, AccountId caller,
+                                                     const SearchQuery& query, const PageRequest& page);
+  void discard();
+
+  const std::string path_;
+  const std::size_t shard_bytes_;
+  std::unique_ptr<File> file_;
+};
+
+}  // namespace parley::chat

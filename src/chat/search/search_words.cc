@@ -1,0 +1,199 @@
+#include "chat/search/search_words.h"
+
+#include <algorithm>
+#include <array>
+#include <span>
+#include <utility>
+
+#include "chat/model/code_points.h"
+
+namespace parley::chat {
+namespace {
+
+constexpr Char kZeroWidthSpace = 0x200b;
+
+// Characters that writers use interchangeably, although Unicode normalization keeps them apart.
+constexpr auto kSpellings = std::to_array<std::pair<char32_t, std::u32string_view>>({
+    {U'æ', U"ae"},
+    {U'œ', U"oe"},
+    {U'þ', U"th"},
+    {U'ð', U"d"},
+    {U'đ', U"d"},
+    {U'ħ', U"h"},
+    {U'ı', U"i"},
+    {U'ł', U"l"},
+    {U'ø', U"o"},
+    {U'ŧ', U"t"},
+    {U'♯', U"#"},
+    // Arabic, Persian and Urdu keyboards produce different code points for these letters. Each comment names
+    // the letter and its replacement.
+    {U'\u06a9', U"\u0643"},  // keheh: kaf
+    {U'\u06cc', U"\u064a"},  // Farsi yeh: yeh
+    {U'\u0649', U"\u064a"},  // alef maksura: yeh
+    {U'\u0629', U"\u0647"},  // ta marbuta: heh
+    {U'\u06c1', U"\u0647"},  // heh goal: heh
+    {U'\u06c3', U"\u0647"},  // ta marbuta goal: heh
+    {U'\u06d5', U"\u0647"},  // ae: heh
+    {U'\u0671', U"\u0627"},  // alef wasla: alef
+});
+
+bool is_combining_mark(Char c) {
+  const auto category = utf8proc_category(c);
+  return category >= UTF8PROC_CATEGORY_MN && category <= UTF8PROC_CATEGORY_ME;
+}
+
+// Whether search ignores `c`. This covers accents, the Hebrew and Arabic vowel signs that most writers leave
+// out, and U+0640 (tatweel), which only stretches a word.
+bool is_optional_mark(Char c) {
+  return c == 0x640 || (is_within(c, {{0x300, 0x36f}, {0x591, 0x6ff}}) && is_combining_mark(c));
+}
+
+// Whether `letter` and `accent` form a distinct letter, so that the accent must be kept. That is so for the
+// Cyrillic й, ў, ї, ѓ and ќ, but not for ё, which is commonly typed as е.
+bool forms_own_letter(Char letter, Char accent) {
+  return (accent == 0x306 && (letter == U'и' || letter == U'у')) || (accent == 0x308 && letter == U'і') ||
+         (accent == 0x301 && (letter == U'г' || letter == U'к'));
+}
+
+// Converts a decimal digit of any script to ASCII. Unicode encodes the digits of each script as a run from 0
+// to 9. Some runs are adjacent, which is why the distance from the first digit is taken modulo 10.
+Char ascii_digit(Char digit) {
+  Char first = digit;
+  while (utf8proc_category(first - 1) == UTF8PROC_CATEGORY_ND) {
+    --first;
+  }
+  return '0' + (digit - first) % 10;
+}
+
+// Signs such as ™, № and ½ decompose into letters or digits that must not join the neighbouring word.
+// Superscript and subscript digits do join it, so that "h2o" finds "H₂O".
+bool is_abbreviation_sign(Char c) {
+  const utf8proc_property_t& property = *utf8proc_get_property(c);
+  if (property.category == UTF8PROC_CATEGORY_NO) {
+    return property.decomp_type != UTF8PROC_DECOMP_TYPE_SUPER &&
+           property.decomp_type != UTF8PROC_DECOMP_TYPE_SUB;
+  }
+  if (property.category != UTF8PROC_CATEGORY_SO && property.category != UTF8PROC_CATEGORY_SC) {
+    return false;
+  }
+  std::string sign;
+  append_char(sign, c);
+  return chars_of(sign, kFolded).size() > 1;
+}
+
+// Adds the word boundaries that normalization would lose.
+std::string with_explicit_boundaries(std::string_view text) {
+  std::string spaced;
+  for (const Char c : chars_of(text)) {
+    if (c == kZeroWidthSpace || is_abbreviation_sign(c)) {
+      spaced.push_back(' ');
+      append_char(spaced, c);
+      spaced.push_back(' ');
+    } else {
+      append_char(spaced, c);
+    }
+  }
+  return spaced;
+}
+
+// Reduces all spellings of a text to the same characters.
+Chars normalized_for_search(std::string_view text) {
+  if (std::ranges::all_of(text, [](unsigned char c) { return c < 0x80; })) {
+    Chars chars(text.begin(), text.end());
+    std::ranges::transform(chars, chars.begin(), utf8proc_tolower);
+    return chars;
+  }
+  Chars chars;
+  for (const Char c : chars_of(with_explicit_boundaries(text), kFolded)) {
+    const auto* const spelling =
+        std::ranges::find(kSpellings, static_cast<char32_t>(c), &decltype(kSpellings)::value_type::first);
+    if (spelling != kSpellings.end()) {
+      chars.insert(chars.end(), spelling->second.begin(), spelling->second.end());
+    } else if (utf8proc_category(c) == UTF8PROC_CATEGORY_ND) {
+      chars.push_back(ascii_digit(c));
+    } else if (!is_optional_mark(c) || (!chars.empty() && forms_own_letter(chars.back(), c))) {
+      chars.push_back(c);
+    }
+  }
+  // Composing restores Korean syllables and voiced kana, whose parts must not match on their own.
+  const auto count = utf8proc_normalize_utf32(chars.data(), std::ssize(chars), UTF8PROC_COMPOSE);
+  chars.resize(count < 0 ? 0 : static_cast<std::size_t>(count));
+  return chars;
+}
+
+// Letters, marks and digits. Unicode counts U+02B9 to U+02BF as letters, but people type them as apostrophes.
+bool is_word_char(Char c) {
+  const auto category = utf8proc_category(c);
+  return category >= UTF8PROC_CATEGORY_LU && category <= UTF8PROC_CATEGORY_NO &&
+         !is_within(c, {{0x2b9, 0x2bf}});
+}
+
+// Whether each character of this script is indexed as a word of its own. Thai, Lao, Burmese, Khmer, Japanese
+// and Chinese have no spaces, and Korean attaches particles to its words.
+bool is_unspaced_script(Char c) {
+  return is_within(c, {{0xe00, 0xeff},
+                       {0x1000, 0x109f},
+                       {0x1100, 0x11ff},
+                       {0x1780, 0x17ff},
+                       {0x3005, 0x9fff},
+                       {0xac00, 0xd7ff},
+                       {0xf900, 0xfaff},
+                       {0x20000, 0x3ffff}});
+}
+
+// Whether `c` is a regional indicator symbol. Two of these form a flag emoji.
+bool is_flag_half(Char c) { return is_within(c, {{0x1f1e6, 0x1f1ff}}); }
+
+std::size_t count_leading(std::span<const Char> text, auto matches) {
+  return static_cast<std::size_t>(std::ranges::find_if_not(text, matches) - text.begin());
+}
+
+// Returns the length of the "++", "#" or "+" that turns a single letter into a name, as in C++, C# and A+, or
+// 0 if there is no such suffix. `rest` is the text after the letter.
+std::size_t name_suffix_length(std::span<const Char> rest) {
+  const Char first = rest.empty() ? ' ' : rest[0];
+  const Char second = rest.size() < 2 ? ' ' : rest[1];
+  const bool word_follows = is_word_char(second) && !is_unspaced_script(second);
+  if (first == '+') {
+    return second == '+' ? 2 : word_follows ? 0 : 1;
+  }
+  return first == '#' && (!word_follows || is_within(second, {{'0', '9'}})) ? 1 : 0;
+}
+
+// The length of the word at the start of `text`, or 0 if no word starts there.
+std::size_t word_length(std::span<const Char> text, bool follows_word) {
+  const Char first = text[0];
+  if (is_pictograph(first)) {
+    return is_flag_half(first) && text.size() > 1 && is_flag_half(text[1]) ? 2 : 1;
+  }
+  if (!is_word_char(first)) {
+    // The "++" of "Notepad++" is a word of its own, so that "notepad" still finds it.
+    return follows_word && first == '+' && text.size() > 1 && text[1] == '+' ? 2 : 0;
+  }
+  if (is_unspaced_script(first)) {
+    return 1 + count_leading(text.subspan(1), is_combining_mark);
+  }
+  const std::size_t length = count_leading(
+      text, [](Char c) { return is_word_char(c) && !is_unspaced_script(c) && !is_pictograph(c); });
+  return length == 1 && is_within(first, {{'a', 'z'}}) ? 1 + name_suffix_length(text.subspan(1)) : length;
+}
+
+}  // namespace
+
+std::string search_words(std::string_view text) {
+  const Chars chars = normalized_for_search(text);
+  std::string words;
+  bool follows_word = false;
+  for (std::span<const Char> rest = chars; !rest.empty();) {
+    const std::size_t length = word_length(rest, follows_word);
+    if (length > 0) {
+      end_word(words);
+      std::ranges::for_each(rest.first(length), [&words](Char c) { append_char(words, c); });
+    }
+    follows_word = length > 0;
+    rest = rest.subspan(std::max<std::size_t>(length, 1));
+  }
+  return words;
+}
+
+}  // namespace parley::chat

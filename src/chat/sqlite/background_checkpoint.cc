@@ -1,0 +1,82 @@
+#include "chat/sqlite/background_checkpoint.h"
+
+#include <fcntl.h>
+#include <sqlite3.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <memory>
+#include <string>
+#include <system_error>
+
+namespace parley::chat {
+namespace {
+
+constexpr ::off_t kPartBytes = ::off_t{512} * 1024;
+
+// Writes the file's dirty pages to the disk in small parts, and returns an errno or zero. A checkpoint begins
+// by syncing SQLite's whole WAL at once, which would otherwise stall the Raft log on the same disk.
+//
+// The kernel may report a write error only to this function and not to SQLite's sync, so the caller must
+// treat the error as a failed sync. Other errors, such as a kernel without sync_file_range(), are ignored.
+int write_out(const std::string& path) {
+  const int file = ::open(path.c_str(), O_RDONLY | O_CLOEXEC);
+  struct ::stat about{};
+  if (file < 0) {
+    return 0;  // SQLite will report the problem when it opens the file.
+  }
+  int error = ::fstat(file, &about) == 0 ? 0 : errno;
+  for (::off_t at = 0; error == 0 && at < about.st_size; at += kPartBytes) {
+    error = ::sync_file_range(
+                file, at, kPartBytes,
+                SYNC_FILE_RANGE_WAIT_BEFORE | SYNC_FILE_RANGE_WRITE | SYNC_FILE_RANGE_WAIT_AFTER) == 0
+                ? 0
+                : errno;
+  }
+  ::close(file);
+  return error == EIO || error == ENOSPC || error == EDQUOT ? error : 0;
+}
+
+// Returns null if the file cannot be opened, which can happen while another state file is replacing it.
+std::unique_ptr<SQLite::Database> open_or_nothing(const StateOptions& options) {
+  try {
+    return open_beside_writer(options);
+  } catch (const SQLite::Exception& thrown) {
+    if (thrown.getErrorCode() == SQLITE_CANTOPEN) {
+      return nullptr;
+    }
+    throw;
+  }
+}
+
+}  // namespace
+
+WalMoved move_wal(const StateOptions& options) {
+  WalMoved moved;
+  try {
+    // With a custom VFS, the path may not be a real file.
+    if (const int error = options.vfs.empty() ? write_out(options.path + "-wal") : 0; error != 0) {
+      moved.failure = Failure{
+          .error = {.what = "the state's WAL cannot be written: " + std::generic_category().message(error)},
+          .sync_failed = true};
+      return moved;
+    }
+    const auto db = open_or_nothing(options);
+    if (!db) {
+      return moved;
+    }
+    const int code = sqlite3_wal_checkpoint_v2(db->getHandle(), nullptr, SQLITE_CHECKPOINT_PASSIVE, nullptr,
+                                               &moved.frames);
+    moved.frames = std::max(0, moved.frames);
+    if (code != SQLITE_OK && (code & 0xff) != SQLITE_BUSY) {
+      throw SQLite::Exception(db->getHandle(), code);
+    }
+  } catch (const SQLite::Exception& thrown) {
+    moved.failure = describe(thrown);
+  }
+  return moved;
+}
+
+}  // namespace parley::chat

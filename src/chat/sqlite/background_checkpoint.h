@@ -1,0 +1,19 @@
+// Checkpoints the state on a separate connection. A checkpoint can write thousands of pages and sync several
+// times, so the state machine runs large checkpoints on a background thread, where they delay no response.
+// Private to src/chat. Any thread may call this, but only one checkpoint of a state may run at a time.
+#pragma once
+
+#include <optional>
+
+#include "chat/sqlite/sqlite.h"
+
+namespace parley::chat {
+
+struct WalMoved {
+  int frames = 0;  // How many frames of SQLite's WAL are now in the database file and synced.
+  std::optional<Failure> failure;
+};
+
+[[nodiscard]] WalMoved move_wal(const StateOptions& options);
+
+}  // namespace parley::chat

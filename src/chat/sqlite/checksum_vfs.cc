@@ -1,0 +1,442 @@
+#include "chat/sqlite/checksum_vfs.h"
+
+#include <sqlite3.h>
+
+#include <algorithm>
+#include <atomic>
+#include <bit>
+#include <cstddef>
+#include <cstdint>
+#include <cstring>
+#include <limits>
+#include <map>
+#include <mutex>
+#include <optional>
+#include <string_view>
+#include <utility>
+
+#include "base/crc32c.h"
+#include "base/ensure.h"
+#include "base/little_endian.h"
+#include "chat/sqlite/page_checksums.h"
+#include "chat/sqlite/vfs_file.h"
+
+namespace parley::chat {
+namespace {
+
+constexpr std::string_view kWal = "-wal";
+constexpr std::string_view kSums = "-sums";
+constexpr std::string_view kMagic = "PARLSUM1";
+constexpr std::size_t kHeadBytes = 16;  // Magic, the WAL's salt, and a CRC of both.
+// Sizes and offsets from the section "The WAL File Format" of SQLite's documentation.
+constexpr std::size_t kWalHeadBytes = 32;
+constexpr std::size_t kFrameHeadBytes = 24;
+constexpr std::size_t kFrameBytes = kFrameHeadBytes + PageSums::kPageBytes;
+constexpr std::size_t kSaltAt = 16;
+constexpr std::size_t kIndexHeadBytes = 96;  // Two copies of the header; see "The WAL-Index File Format".
+constexpr std::size_t kFrameSaltAt = 8;
+constexpr std::size_t kMostUnsyncedBytes = 512UL * 1024;
+constexpr std::size_t kAllPages = std::numeric_limits<std::size_t>::max();
+
+// Reads a big-endian 32-bit number at offset `at`. Returns 0 if `bytes` is too short.
+std::uint32_t big_endian(std::string_view bytes, std::size_t at) {
+  std::uint32_t value = 0;
+  for (std::size_t i = 0; i < sizeof(value) && at + sizeof(value) <= bytes.size(); ++i) {
+    value = value << 8U | static_cast<unsigned char>(bytes[at + i]);
+  }
+  return value;
+}
+
+// SQLite increments the salt each time that it restarts the WAL.
+std::uint32_t salt_of(std::string_view wal_head) { return big_endian(wal_head, kSaltAt); }
+
+std::string head_of_sums(std::uint32_t salt) {
+  std::string head(kMagic);
+  base::append_le(head, salt);
+  base::append_le(head, base::crc32c(head));
+  return head;
+}
+
+// The checksums of one database and its WAL, shared by all connections of this process.
+struct Database {
+  PageSums pages;
+  PageSums frames;
+  std::atomic<std::uint32_t> salt = 0;       // Of the current WAL; zero if there is no WAL.
+  std::atomic<bool> has_new_frames = false;  // Frames were written since the last completed checkpoint.
+  std::atomic<bool> is_checked = false;
+  std::atomic<bool> is_damaged = false;
+  // The first region of SQLite's shared-memory WAL index. It stays mapped while any connection is open.
+  std::atomic<void volatile*> wal_index = nullptr;
+};
+
+// Returns the page number if the `size` bytes at offset `at` are exactly one page of the database.
+std::optional<std::size_t> page_at(std::size_t at, std::size_t size) {
+  const bool is_page = size == PageSums::kPageBytes && at % PageSums::kPageBytes == 0;
+  return is_page ? std::optional(at / PageSums::kPageBytes) : std::nullopt;
+}
+// Returns the frame number if the `size` bytes at offset `at` are exactly the page of one WAL frame.
+std::optional<std::size_t> frame_at(std::size_t at, std::size_t size) {
+  const std::size_t begin = kWalHeadBytes + kFrameHeadBytes;
+  const bool is_page = size == PageSums::kPageBytes && at >= begin && (at - begin) % kFrameBytes == 0;
+  return is_page ? std::optional((at - begin) / kFrameBytes) : std::nullopt;
+}
+
+}  // namespace
+
+struct CheckedDisk::State {
+  explicit State(const std::string& real_name);
+  State(const State&) = delete;
+  State& operator=(const State&) = delete;
+  ~State() { sqlite3_vfs_unregister(&vfs); }
+
+  [[nodiscard]] std::shared_ptr<Database> find(const std::string& path);
+  // Returns the checksums of the database at `path`, loading them from disk if no connection has them open. A
+  // new writer passes `must_reload`, because the file may have been replaced since they were loaded.
+  [[nodiscard]] std::shared_ptr<Database> get(const std::string& path, bool begins_anew);
+  void load(const std::string& path, Database& database) const;
+  [[nodiscard]] int save(const std::string& path, Database& database) const;
+  [[nodiscard]] int try_to_save(const std::string& path, Database& database) const;
+  // Discards all page checksums and empties the checksum file. If the file kept its blocks, the next save()
+  // would write a valid header and so make the outdated blocks valid again.
+  [[nodiscard]] int forget_all(const std::string& path, Database& database) const;
+
+  struct Calls;
+
+  sqlite3_vfs* real;
+  std::string name;
+  sqlite3_io_methods methods{};
+  sqlite3_vfs vfs{};
+  std::mutex mutex;
+  std::map<std::string, std::weak_ptr<Database>> databases;  // By path; guarded by mutex.
+};
+
+// The callbacks of the VFS. SQLite allocates szOsFile bytes for each open file. They hold a Slot, followed by
+// the file object of the wrapped VFS.
+struct CheckedDisk::State::Calls {
+  enum class Kind : std::uint8_t { other, database, wal };
+  struct Open {
+    State* state;
+    Kind kind;
+    std::string path;  // The database's path, also if this file is its WAL.
+    std::shared_ptr<Database> database;
+    bool is_gentle = false;          // True for the connection that runs background checkpoints.
+    std::size_t unsynced_bytes = 0;  // Counted only if syncs_incrementally is set.
+  };
+  struct Slot {
+    sqlite3_file base;
+    Open* open;
+  };
+  // NOLINTBEGIN(cppcoreguidelines-pro-type-reinterpret-cast): the VFS API extends sqlite3_file by casting
+  static Slot& slot(sqlite3_file* file) { return *reinterpret_cast<Slot*>(file); }
+  static sqlite3_file* real(sqlite3_file* file) { return reinterpret_cast<sqlite3_file*>(&slot(file) + 1); }
+  // NOLINTEND(cppcoreguidelines-pro-type-reinterpret-cast)
+  static Open& open_file(sqlite3_file* file) { return *slot(file).open; }
+  static State& state(sqlite3_vfs* vfs) { return *static_cast<State*>(vfs->pAppData); }
+
+  static int open(sqlite3_vfs* vfs, const char* name, sqlite3_file* file, int flags, int* out_flags) {
+    State& self = state(vfs);
+    file->pMethods = nullptr;
+    const int code = self.real->xOpen(self.real, name, real(file), flags, out_flags);
+    if (real(file)->pMethods == nullptr) {
+      return code;
+    }
+    auto open = std::make_unique<Open>(Open{.state = &self, .kind = Kind::other, .path = {}, .database = {}});
+    if (code == SQLITE_OK && name != nullptr && (flags & (SQLITE_OPEN_MAIN_DB | SQLITE_OPEN_WAL)) != 0) {
+      open->kind = (flags & SQLITE_OPEN_WAL) != 0 ? Kind::wal : Kind::database;
+      open->path = name;
+      if (open->kind == Kind::wal) {
+        open->path.resize(open->path.size() - kWal.size());
+      }
+      // Only the writer opens the database with SQLITE_OPEN_CREATE. All other connections share the writer's
+      // checksums.
+      const bool writes =
+          (flags & (SQLITE_OPEN_CREATE | SQLITE_OPEN_MAIN_DB)) == (SQLITE_OPEN_CREATE | SQLITE_OPEN_MAIN_DB);
+      open->is_gentle = open->kind == Kind::database && !writes && (flags & SQLITE_OPEN_READWRITE) != 0;
+      open->database = self.get(open->path, writes);
+    }
+    slot(file).open = open.release();
+    file->pMethods = &self.methods;
+    return code;
+  }
+
+  static int close(sqlite3_file* file) {
+    const std::unique_ptr<Open> open(slot(file).open);
+    return real(file)->pMethods->xClose(real(file));
+  }
+
+  static int read(sqlite3_file* file, void* to, int size, sqlite3_int64 offset) {
+    const int code = real(file)->pMethods->xRead(real(file), to, size, offset);
+    const Open& open = open_file(file);
+    if (code != SQLITE_OK || open.kind == Kind::other) {
+      return code;
+    }
+    const std::string_view bytes(static_cast<const char*>(to), static_cast<std::size_t>(size));
+    const auto at = static_cast<std::size_t>(offset);
+    Database& database = *open.database;
+    bool agrees = true;
+    if (open.kind == Kind::wal) {
+      if (const auto frame = frame_at(at, bytes.size())) {
+        agrees = database.frames.agrees(*frame, bytes);
+      } else if (const auto whole = frame_at(at + kFrameHeadBytes, bytes.size() - kFrameHeadBytes)) {
+        // SQLite reads a whole frame, with its header, when it recovers the WAL. It verifies such a frame
+        // with its own checksums, so the page's checksum is only recorded here.
+        database.frames.wrote(*whole, bytes.substr(kFrameHeadBytes));
+      }
+    } else if (const auto page = page_at(at, bytes.size()); page && database.is_checked) {
+      agrees = database.pages.agrees(*page, bytes);
+      if (!agrees && database.frames.has_anywhere(bytes)) {
+        // The page equals a frame of the WAL, so it is not damaged: another process, such as the sqlite3
+        // shell, has checkpointed the WAL.
+        database.pages.wrote(*page, bytes);
+        agrees = true;
+      }
+    }
+    if (!agrees) {
+      database.is_damaged = true;
+      return SQLITE_IOERR_DATA;
+    }
+    return SQLITE_OK;
+  }
+
+  // Syncs after every kMaxUnsyncedBytes. The Raft log is on the same disk, and one large sync at the end of a
+  // checkpoint would stall the log's writes.
+  static int sync_some(sqlite3_file* file, int size) {
+    Open& open = open_file(file);
+    open.unsynced_bytes += static_cast<std::size_t>(size);
+    if (open.unsynced_bytes < kMostUnsyncedBytes) {
+      return SQLITE_OK;
+    }
+    open.unsynced_bytes = 0;
+    return real(file)->pMethods->xSync(real(file), SQLITE_SYNC_NORMAL | SQLITE_SYNC_DATAONLY);
+  }
+
+  static int write(sqlite3_file* file, const void* from, int size, sqlite3_int64 offset) {
+    const Open& open = open_file(file);
+    int code = real(file)->pMethods->xWrite(real(file), from, size, offset);
+    if (open.kind == Kind::other) {
+      return code;
+    }
+    if (code == SQLITE_OK && open.is_gentle) {
+      code = sync_some(file, size);
+    }
+    const std::string_view bytes(static_cast<const char*>(from), static_cast<std::size_t>(size));
+    const auto at = static_cast<std::size_t>(offset);
+    PageSums& sums = open.kind == Kind::wal ? open.database->frames : open.database->pages;
+    const auto page = open.kind == Kind::wal ? frame_at(at, bytes.size()) : page_at(at, bytes.size());
+    if (page && code == SQLITE_OK) {
+      sums.wrote(*page, bytes);
+      if (open.kind == Kind::wal) {
+        open.database->has_new_frames = true;
+      }
+    } else if (page) {
+      sums.forget(*page, 1);
+    } else if (open.kind == Kind::wal && at == 0 && bytes.size() == kWalHeadBytes) {
+      open.database->salt = salt_of(bytes);
+      if (open.database->has_new_frames.exchange(false)) {
+        // The WAL is restarting although this process has not checkpointed its frames. Another process must
+        // have done that, so the page checksums are outdated.
+        return code == SQLITE_OK ? open.state->forget_all(open.path, *open.database) : code;
+      }
+    } else if (open.kind == Kind::database) {
+      sums.forget(at / PageSums::kPageBytes, bytes.size() / PageSums::kPageBytes + 2);
+    }
+    return code;
+  }
+
+  static int truncate(sqlite3_file* file, sqlite3_int64 size) {
+    const Open& open = open_file(file);
+    const int code = real(file)->pMethods->xTruncate(real(file), size);
+    if (open.kind == Kind::database) {
+      open.database->pages.forget(static_cast<std::size_t>(size) / PageSums::kPageBytes, kAllPages);
+    }
+    return code;
+  }
+
+  static int sync(sqlite3_file* file, int flags) {
+    const Open& open = open_file(file);
+    if (open.kind != Kind::database) {
+      return real(file)->pMethods->xSync(real(file), flags);
+    }
+    // Clear the flag before the sync, so that frames written during the sync still count as new.
+    const bool had_new_frames = open.database->has_new_frames.exchange(false);
+    const int code = real(file)->pMethods->xSync(real(file), flags);
+    if (code != SQLITE_OK) {
+      open.database->has_new_frames = open.database->has_new_frames || had_new_frames;
+      return code;
+    }
+    return open.state->save(open.path, *open.database);
+  }
+
+  static int size(sqlite3_file* f, sqlite3_int64* out) { return real(f)->pMethods->xFileSize(real(f), out); }
+  static int lock(sqlite3_file* f, int level) { return real(f)->pMethods->xLock(real(f), level); }
+  static int unlock(sqlite3_file* f, int level) { return real(f)->pMethods->xUnlock(real(f), level); }
+  static int is_reserved(sqlite3_file* f, int* out) {
+    return real(f)->pMethods->xCheckReservedLock(real(f), out);
+  }
+  static int control(sqlite3_file* f, int what, void* argument) {
+    return real(f)->pMethods->xFileControl(real(f), what, argument);
+  }
+  static int sector_size(sqlite3_file* f) { return real(f)->pMethods->xSectorSize(real(f)); }
+  static int characteristics(sqlite3_file* f) { return real(f)->pMethods->xDeviceCharacteristics(real(f)); }
+  static int map_memory(sqlite3_file* f, int region, int size, int extend, void volatile** out) {
+    const int code = real(f)->pMethods->xShmMap(real(f), region, size, extend, out);
+    if (code == SQLITE_OK && region == 0 && *out != nullptr && open_file(f).database) {
+      open_file(f).database->wal_index = *out;
+    }
+    return code;
+  }
+  static int lock_memory(sqlite3_file* f, int offset, int count, int flags) {
+    return real(f)->pMethods->xShmLock(real(f), offset, count, flags);
+  }
+  static void barrier(sqlite3_file* f) { real(f)->pMethods->xShmBarrier(real(f)); }
+  static int unmap_memory(sqlite3_file* f, int remove) {
+    return real(f)->pMethods->xShmUnmap(real(f), remove);
+  }
+};
+
+CheckedDisk::State::State(const std::string& real_name)
+    : real(sqlite3_vfs_find(real_name.empty() ? nullptr : real_name.c_str())),
+      name("parley-checked-" + std::to_string(std::bit_cast<std::uintptr_t>(this))) {
+  base::ensure(real != nullptr, "the VFS below is registered");
+  methods.iVersion = 2;  // Version 3 adds memory-mapped reads, which would bypass the checksums.
+  methods.xClose = Calls::close;
+  methods.xRead = Calls::read;
+  methods.xWrite = Calls::write;
+  methods.xTruncate = Calls::truncate;
+  methods.xSync = Calls::sync;
+  methods.xFileSize = Calls::size;
+  methods.xLock = Calls::lock;
+  methods.xUnlock = Calls::unlock;
+  methods.xCheckReservedLock = Calls::is_reserved;
+  methods.xFileControl = Calls::control;
+  methods.xSectorSize = Calls::sector_size;
+  methods.xDeviceCharacteristics = Calls::characteristics;
+  methods.xShmMap = Calls::map_memory;
+  methods.xShmLock = Calls::lock_memory;
+  methods.xShmBarrier = Calls::barrier;
+  methods.xShmUnmap = Calls::unmap_memory;
+  vfs = *real;
+  vfs.pNext = nullptr;
+  vfs.szOsFile = static_cast<int>(sizeof(Calls::Slot)) + real->szOsFile;
+  vfs.zName = name.c_str();
+  vfs.pAppData = this;
+  vfs.xOpen = Calls::open;
+  vfs.xDelete = [](sqlite3_vfs* self, const char* path, int syncs_folder) {
+    sqlite3_vfs* const below = Calls::state(self).real;
+    return below->xDelete(below, path, syncs_folder);
+  };
+  vfs.xAccess = [](sqlite3_vfs* self, const char* path, int flags, int* out) {
+    sqlite3_vfs* const below = Calls::state(self).real;
+    return below->xAccess(below, path, flags, out);
+  };
+  vfs.xFullPathname = [](sqlite3_vfs* self, const char* path, int size, char* out) {
+    sqlite3_vfs* const below = Calls::state(self).real;
+    return below->xFullPathname(below, path, size, out);
+  };
+  base::ensure(sqlite3_vfs_register(&vfs, 0) == SQLITE_OK, "SQLite takes another VFS");
+}
+
+std::shared_ptr<Database> CheckedDisk::State::find(const std::string& path) {
+  const std::scoped_lock lock(mutex);
+  const auto found = databases.find(path);
+  return found == databases.end() ? nullptr : found->second.lock();
+}
+
+std::shared_ptr<Database> CheckedDisk::State::get(const std::string& path, bool begins_anew) {
+  const std::scoped_lock lock(mutex);
+  std::weak_ptr<Database>& known = databases[path];
+  std::shared_ptr<Database> database = begins_anew ? nullptr : known.lock();
+  if (!database) {
+    database = std::make_shared<Database>();
+    load(path, *database);
+    known = database;
+  }
+  return database;
+}
+
+// Loads the checksum file if it was saved for the current WAL or for the one before. In both cases, only the
+// pages in the current WAL can have changed since the file was saved. Their checksums are discarded, because
+// it is unknown which of those pages have already reached the database on disk.
+void CheckedDisk::State::load(const std::string& path, Database& database) const {
+  const auto wal = VfsFile::open(*real, path + std::string(kWal));
+  const std::string wal_head = wal ? wal->read(0, kWalHeadBytes) : "";
+  const auto file = VfsFile::open(*real, path + std::string(kSums));
+  const std::string head = file ? file->read(0, kHeadBytes) : "";
+  if (wal_head.size() == kWalHeadBytes) {
+    database.salt = salt_of(wal_head);
+    if (head == head_of_sums(database.salt) || head == head_of_sums(database.salt - 1)) {
+      database.pages.load(file->read(kHeadBytes, file->size_bytes() - kHeadBytes));
+      const std::size_t end = wal->size_bytes();
+      for (std::size_t at = kWalHeadBytes; at + kFrameBytes <= end; at += kFrameBytes) {
+        const std::string frame = wal->read(at, kFrameHeadBytes);
+        if (big_endian(frame, kFrameSaltAt) != database.salt) {
+          break;  // This frame is left over from an earlier WAL.
+        }
+        database.pages.forget(big_endian(frame, 0) - 1U, 1);
+      }
+      return;
+    }
+  }
+  if (!head.empty()) {
+    // An error is harmless: if the checksum file cannot be emptied, it cannot get a valid header either.
+    [[maybe_unused]] const int code = forget_all(path, database);
+  }
+}
+
+int CheckedDisk::State::forget_all(const std::string& path, Database& database) const {
+  database.pages.forget(0, kAllPages);
+  const auto file = VfsFile::open(*real, path + std::string(kSums));
+  return file ? file->make_empty() : SQLITE_OK;
+}
+
+int CheckedDisk::State::try_to_save(const std::string& path, Database& database) const {
+  const auto blocks = database.pages.save();
+  const auto file = VfsFile::open(*real, path + std::string(kSums), VfsFile::Missing::is_made);
+  int code = file ? file->write(0, head_of_sums(database.salt)) : SQLITE_CANTOPEN;
+  for (const PageSums::Block& block : blocks) {
+    code = code == SQLITE_OK ? file->write(kHeadBytes + block.offset_bytes, block.bytes) : code;
+  }
+  return code == SQLITE_OK ? file->sync() : code;
+}
+
+// Saves the changed checksums. If that fails, empties the checksum file, because having no checksums is
+// better than having wrong ones.
+int CheckedDisk::State::save(const std::string& path, Database& database) const {
+  if (try_to_save(path, database) == SQLITE_OK) {
+    return SQLITE_OK;
+  }
+  database.pages.not_saved();
+  const auto file = VfsFile::open(*real, path + std::string(kSums));
+  return file ? file->make_empty() : SQLITE_OK;
+}
+
+CheckedDisk::CheckedDisk(const std::string& vfs) : state_(std::make_unique<State>(vfs)) {}
+CheckedDisk::~CheckedDisk() = default;
+
+const std::string& CheckedDisk::vfs() const { return state_->name; }
+
+void CheckedDisk::begin_checking(const std::string& path, bool is_known) {
+  if (const auto database = state_->find(path)) {
+    if (!is_known) {
+      [[maybe_unused]] const int code = state_->forget_all(path, *database);
+    }
+    database->is_checked = true;
+  }
+}
+
+// Zeroes the header of the WAL index. To SQLite this looks as if a writer had crashed, so the next reader or
+// writer rebuilds the index from the WAL.
+void CheckedDisk::forget_moved(const std::string& path) {
+  const auto database = state_->find(path);
+  if (void volatile* const index = database ? database->wal_index.load() : nullptr) {
+    auto* const head = static_cast<unsigned char volatile*>(index);
+    std::fill_n(head, kIndexHeadBytes, static_cast<unsigned char>(0));
+  }
+}
+
+bool CheckedDisk::is_damaged(const std::string& path) const {
+  const auto database = state_->find(path);
+  return database && database->is_damaged;
+}
+
+}  // namespace parley::chat

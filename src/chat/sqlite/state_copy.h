@@ -1,0 +1,40 @@
+// StateCopy copies the state to a new file with SQLite's online backup API. The copy proceeds in steps
+// between the commits of the writing connection. SQLite also applies those commits to the pages that are
+// already copied, so the finished file holds the state as of the last commit. If the source rolls back,
+// SQLite restarts the copy. Private to src/chat. Used only on the apply thread.
+#pragma once
+
+#include <SQLiteCpp/Backup.h>
+
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "chat/sqlite/sqlite.h"
+
+namespace parley::chat {
+
+class StateCopy {
+ public:
+  // Throws if the destination file already exists or cannot be created.
+  StateCopy(SQLite::Database& source, const StateOptions& to);
+  StateCopy(const StateCopy&) = delete;
+  StateCopy& operator=(const StateCopy&) = delete;
+  // Deletes the destination file unless the copy is complete.
+  ~StateCopy();
+
+  // Copies up to `max_pages` pages. Returns true once the copy is complete and its file is closed. The source
+  // must have no open transaction.
+  //
+  // Throws if a write to the destination fails, or has failed during an earlier commit of the source. Such a
+  // failure does not affect the source.
+  [[nodiscard]] bool step(int max_pages);
+
+ private:
+  StateOptions to_;
+  std::unique_ptr<SQLite::Database> file_;
+  std::optional<SQLite::Backup> backup_;  // Must be destroyed before either connection.
+  bool is_complete_ = false;
+};
+
+}  // namespace parley::chat

@@ -1,0 +1,75 @@
+// AccountTable stores the accounts, and the progress of the clean-up after each deleted account. A deleted
+// account keeps its row, so that other users' conversations can still show its name, but a new account may
+// take that name. Private to chat, and used only on the thread that owns the Store.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "chat/model/types.h"
+#include "chat/sqlite/sqlite.h"
+#include "chat/tables/bounded_cache.h"
+
+namespace parley::chat {
+
+struct AccountRow {
+  AccountId id;
+  std::string name;
+  bool alive = false;  // False if the account was deleted.
+  std::int64_t created_at_unix_ms = 0;
+  PasswordVersion password_version;
+};
+
+// The progress of the clean-up after a deleted account. The clean-up goes through the account's direct
+// conversations twice: first to notify the other account (the "peer") of each, then to erase messages.
+struct Deletion {
+  AccountId account;
+  bool told_all = false;  // Whether every peer has been sent its AccountDeleted event.
+  AccountId after_peer;   // The last peer that the current pass has finished.
+};
+
+class AccountTable {
+ public:
+  AccountTable(SQLite::Database& db, std::size_t cache_limit);
+  void forget_cached();
+
+  [[nodiscard]] std::optional<AccountRow> find(AccountId id);
+  [[nodiscard]] std::optional<AccountRow> find_alive(const std::string& name);
+  [[nodiscard]] std::string password_hash(AccountId id);
+
+  void insert(const AccountRow& row, const std::string& password_hash);
+  void set_password(AccountId id, PasswordVersion version, const std::string& password_hash);
+  void mark_gone(AccountId id);
+
+  void put_deletion(const Deletion& deletion);
+  void erase_deletion(AccountId id);
+  // Returns the unfinished clean-up with the lowest account id.
+  [[nodiscard]] std::optional<Deletion> next_deletion();
+  // Whether any clean-up is unfinished. The result is cached.
+  [[nodiscard]] bool has_deletions();
+
+  // Returns up to `limit` accounts that are not deleted, in name order. Each name is >= `from` and > `after`.
+  [[nodiscard]] std::vector<AccountRow> names_from(const std::string& from, const std::string& after,
+                                                   std::size_t limit);
+  // Returns the id of the next account after `after`, which may be a deleted account.
+  [[nodiscard]] std::optional<AccountId> next_id(AccountId after);
+
+ private:
+  Prepared find_;
+  Prepared find_name_;
+  Prepared find_hash_;
+  Prepared insert_;
+  Prepared set_password_;
+  Prepared mark_gone_;
+  Prepared put_deletion_;
+  Prepared erase_deletion_;
+  Prepared next_deletion_;
+  Prepared names_from_;
+  Prepared next_id_;
+  BoundedCache<AccountId, AccountRow> by_id_;
+  BoundedCache<std::string, AccountId> by_name_;
+  std::optional<bool> has_deletions_;
+};
+
+}  // namespace parley::chat

@@ -1,0 +1,79 @@
+// EventTable stores recent events, so that they can be replayed to a watch that resumes. It does not store
+// MessageSent events, which are rebuilt from the message rows. The table is bounded and replicated, so a
+// replay reaches equally far back on every node. Private to chat, and used only on the thread that owns the
+// Store.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <variant>
+#include <vector>
+
+#include "base/request_id.h"
+#include "chat/model/event.h"
+#include "chat/model/types.h"
+#include "chat/sqlite/sqlite.h"
+#include "chat/tables/account_table.h"
+
+namespace parley::chat {
+
+// The stored form of one command's event. expand_event() turns a record into several Events if different
+// accounts must see different content.
+struct EventRecord {
+  // The messages of one sender that were marked as read. `sender` is none for messages that their sender no
+  // longer sees.
+  struct ReadOf {
+    AccountId sender;
+    std::vector<MessageId> ids;
+  };
+  struct Read {
+    std::vector<ReadOf> groups;
+  };
+  struct Deleted {
+    std::vector<MessageId> ids;
+  };
+  struct Gone {
+    std::vector<AccountId> told;
+  };
+  // The next three payloads hold no message text, room name or profile text. Their events are filled in from
+  // the current rows, so that a replay cannot reveal text that has since been deleted.
+  struct OfMessage {
+    MessageId message;
+    MessageChange change{};
+    std::string emoji;
+  };
+  struct OfRoom {
+    RoomId room;
+    MemberChange change{};
+    std::vector<AccountId> accounts;
+  };
+  struct OfProfile {};
+
+  Position position;
+  AccountId author;  // The account that caused the event, or the account that was deleted.
+  base::RequestId request_id;
+  std::variant<Read, Deleted, Gone, OfMessage, OfRoom, SeatChanged, OfProfile> what;
+};
+
+class EventTable {
+ public:
+  explicit EventTable(SQLite::Database& db);
+
+  // Returns the size in bytes of the record's encoded payload.
+  [[nodiscard]] std::int64_t insert(const EventRecord& record);
+  struct Dropped {
+    Position position;
+    std::int64_t size_bytes = 0;
+  };
+  [[nodiscard]] std::optional<Dropped> drop_oldest();
+  // Returns up to `limit` records with a position in (after, until], oldest first.
+  [[nodiscard]] std::vector<EventRecord> between(Position after, Position until, std::size_t limit);
+
+ private:
+  Prepared insert_;
+  Prepared oldest_;
+  Prepared erase_;
+  Prepared between_;
+};
+
+}  // namespace parley::chat

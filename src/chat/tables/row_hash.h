@@ -1,0 +1,150 @@
+// RowHash computes a 64-bit hash of one row's values, which is the same on every machine. Nodes compare their
+// states by the sum of these hashes (see chat/integrity/state_hasher.h), so any change to the result requires
+// a new kStateHashVersion. The hash is not cryptographic: it detects accidental differences, not rows that
+// were crafted to collide. Private to src/chat.
+#pragma once
+
+#include <algorithm>
+#include <cstddef>
+#include <cstdint>
+#include <span>
+#include <string_view>
+
+#include "base/little_endian.h"
+#include "base/strong_id.h"
+#include "chat/sqlite/sqlite.h"
+
+namespace parley::chat {
+
+// The replicated tables. The numbers are part of the row hashes, so they must never change.
+enum class CountedTable : std::uint8_t {
+  state = 0,
+  account = 1,
+  session = 2,
+  conversation = 3,
+  member = 4,
+  message = 5,
+  result = 6,
+  event = 7,
+  deletion = 8,
+  node = 9,
+  setting = 10,
+  standing = 11,
+  link = 12,
+  device = 13,
+  audit = 14,
+  guess = 15,
+  room = 16,
+  seat = 17,
+  mention = 18,
+  detail = 19,
+  earlier_text = 20,
+  reaction = 21,
+  profile = 22,
+  home = 23,
+  file = 24,
+  chunk = 25,
+  file_use = 26,
+  space = 27,
+  task = 28,
+  addition = 29,
+};
+
+class RowHash {
+ public:
+  explicit RowHash(CountedTable table)
+      : table_(table), state_(mixed(static_cast<std::uint64_t>(table) ^ kFirst, kSecond)) {}
+
+  // Call add() once for each column, in the table's column order.
+  void add(std::int64_t number) {
+    const int column = column_++;
+    if (column == 0) {
+      key_ = number;
+    } else if (column == kLaneColumn && table_ == CountedTable::message) {
+      apart_ = hash_of_lane(key_, number);
+      return;
+    }
+    state_ = mixed(static_cast<std::uint64_t>(number) ^ kFirst, state_ ^ kSecond);
+  }
+  void add(int number) { add(std::int64_t{number}); }
+  void add(std::uint64_t number) { add(static_cast<std::int64_t>(number)); }
+  template <class Tag, class Rep>
+  void add(base::StrongId<Tag, Rep> id) {
+    add(static_cast<std::int64_t>(id.value()));
+  }
+  void add(Blob blob) { add(blob.bytes); }
+  // Adds a text or blob. The length is hashed first, so that rows differ if the same bytes are split
+  // differently between their columns.
+  void add(std::string_view bytes) {
+    ++column_;
+    state_ = mixed(bytes.size() ^ kSecond, state_ ^ kThird);
+    std::size_t at = 0;
+    for (; at + kStep <= bytes.size(); at += kStep) {
+      add_step(bytes, at);
+    }
+    if (at < bytes.size()) {
+      char last[kStep] = {};
+      std::copy(bytes.begin() + static_cast<std::ptrdiff_t>(at), bytes.end(), last);
+      add_step({last, kStep}, 0);
+    }
+  }
+  [[nodiscard]] std::uint64_t value() const { return mixed(state_ ^ kThird, kFirst) + apart_; }
+
+  // The lane's contribution to the hash of a message row. It is a separate summand because most messages
+  // change their lane, for example when they are read. The effect of such a change on the state hash can then
+  // be computed without reading the row.
+  [[nodiscard]] static std::uint64_t hash_of_lane(std::int64_t message, std::int64_t lane) {
+    return mixed(mixed(static_cast<std::uint64_t>(message) ^ kFirst, kThird) ^ kSecond,
+                 static_cast<std::uint64_t>(lane) ^ kThird);
+  }
+
+ private:
+  static constexpr int kLaneColumn = 2;  // In the `message` table, after id and conversation.
+  static constexpr std::size_t kStep = 16;
+  // Mixing constants. Each is odd and has half of its bits set.
+  static constexpr std::uint64_t kFirst = 0xa0761d6478bd642f;
+  static constexpr std::uint64_t kSecond = 0xe7037ed1a0b428db;
+  static constexpr std::uint64_t kThird = 0x8ebc6af09c88c6e3;
+
+  // Returns the XOR of the two halves of the 128-bit product, so that each bit depends on both whole inputs.
+  static std::uint64_t mixed(std::uint64_t a, std::uint64_t b) {
+    __extension__ using Wide = unsigned __int128;
+    const Wide product = static_cast<Wide>(a) * b;
+    return static_cast<std::uint64_t>(product) ^ static_cast<std::uint64_t>(product >> 64U);
+  }
+  void add_step(std::string_view bytes, std::size_t at) {
+    state_ = mixed(base::read_le<std::uint64_t>(bytes, at) ^ kSecond,
+                   base::read_le<std::uint64_t>(bytes, at + 8) ^ state_);
+  }
+
+  CountedTable table_;
+  int column_ = 0;
+  std::int64_t key_ = 0;
+  std::uint64_t apart_ = 0;
+  std::uint64_t state_;
+};
+
+template <class... Values>
+[[nodiscard]] std::uint64_t hash_of_row(CountedTable table, const Values&... values) {
+  RowHash hash(table);
+  (hash.add(values), ...);
+  return hash.value();
+}
+
+// The amounts by which the next statement's row changes will change the state hash, one for each row. A table
+// supplies these hints if it already has the values: reading each row back from SQLite would add 7% to the
+// cost of a send, and 30% to that of marking a message as read. A hinted change must not alter the row's key.
+struct RowHints {
+  CountedTable table = CountedTable::state;
+  std::span<const std::uint64_t> changes;
+};
+
+// Executes `run` with `hints` published in `active_hints`, where the StateHasher reads them. The statement
+// must change its rows in the order of the hints. If it throws, the rollback that follows clears the hints.
+inline void finish_with_hints(Run& run, RowHints& next, const RowHints& hints) {
+  next = hints;
+  run.finish();
+  next = {};
+}
+
+}  // namespace parley::chat

@@ -1,0 +1,370 @@
+#include "chat/tables/schema.h"
+
+#include <SQLiteCpp/Transaction.h>
+#include <sqlite3.h>
+
+#include <array>
+#include <string>
+
+namespace parley::chat {
+namespace {
+
+constexpr int kApplicationId = 0x50524c59;  // "PRLY"
+
+// The tables of state format 1. Table `state` has a single row, which each commit updates
+// (chat/tables/state_row.h).
+constexpr const char* kTables = R"sql(
+CREATE TABLE state (
+  id INTEGER PRIMARY KEY CHECK (id = 0),
+  applied INTEGER NOT NULL,
+  cluster_time_ms INTEGER NOT NULL,
+  wall_unix_ms INTEGER NOT NULL,
+  cluster_id BLOB NOT NULL,
+  seed BLOB NOT NULL,
+  forgotten_request BLOB NOT NULL,
+  results INTEGER NOT NULL,
+  events INTEGER NOT NULL,
+  events_bytes INTEGER NOT NULL,
+  last_dropped_event INTEGER NOT NULL
+) STRICT;
+
+CREATE TABLE account (
+  id INTEGER PRIMARY KEY,
+  name TEXT NOT NULL,
+  alive INTEGER NOT NULL,
+  created_at_unix_ms INTEGER NOT NULL,
+  password_version INTEGER NOT NULL,
+  password_hash TEXT NOT NULL
+) STRICT;
+CREATE UNIQUE INDEX account_by_name ON account (name) WHERE alive = 1;
+
+CREATE TABLE session (
+  position INTEGER PRIMARY KEY,
+  hash BLOB NOT NULL,
+  account INTEGER NOT NULL,
+  created_ms INTEGER NOT NULL,
+  expires_ms INTEGER NOT NULL
+) STRICT;
+CREATE UNIQUE INDEX session_by_hash ON session (hash);
+CREATE INDEX session_by_account ON session (account);
+
+CREATE TABLE conversation (
+  id INTEGER PRIMARY KEY,
+  low INTEGER NOT NULL,
+  high INTEGER NOT NULL
+) STRICT;
+
+CREATE TABLE member (
+  account INTEGER NOT NULL,
+  peer INTEGER NOT NULL,
+  conversation INTEGER NOT NULL,
+  PRIMARY KEY (account, peer, conversation)
+) STRICT, WITHOUT ROWID;
+
+CREATE TABLE message (
+  id INTEGER PRIMARY KEY,
+  conversation INTEGER NOT NULL,
+  lane INTEGER NOT NULL,
+  sender INTEGER NOT NULL,
+  sent_at_unix_ms INTEGER NOT NULL,
+  request_id BLOB NOT NULL,
+  body TEXT NOT NULL
+) STRICT;
+CREATE INDEX message_by_lane ON message (conversation, lane);
+
+CREATE TABLE result (
+  request_id BLOB NOT NULL,
+  owner INTEGER NOT NULL,
+  position INTEGER NOT NULL,
+  cluster_time_ms INTEGER NOT NULL,
+  digest INTEGER NOT NULL,
+  verdict INTEGER NOT NULL,
+  session BLOB NOT NULL,
+  details BLOB NOT NULL,
+  PRIMARY KEY (request_id, owner)
+) STRICT, WITHOUT ROWID;
+
+CREATE TABLE event (
+  position INTEGER PRIMARY KEY,
+  author INTEGER NOT NULL,
+  request_id BLOB NOT NULL,
+  details BLOB NOT NULL
+) STRICT;
+
+CREATE TABLE deletion (
+  account INTEGER PRIMARY KEY,
+  told_all INTEGER NOT NULL,
+  after_peer INTEGER NOT NULL
+) STRICT;
+
+CREATE TABLE node (
+  id INTEGER PRIMARY KEY,
+  incarnation INTEGER NOT NULL,
+  peer_address TEXT NOT NULL,
+  client_address TEXT NOT NULL,
+  http_address TEXT NOT NULL
+) STRICT;
+
+INSERT INTO state VALUES (0, 0, 0, 0, x'', x'', zeroblob(16), 0, 0, 0, 0);
+)sql";
+
+// The columns for the state hash were added without a new state format, so that an older release can still
+// use the file. Such a release updates `applied` but not these columns. A `hash_position` that differs from
+// `applied` therefore means that the stored hash is out of date (chat/integrity/state_hasher.h).
+constexpr const char* kHashColumns = R"sql(
+ALTER TABLE state ADD COLUMN hash_version INTEGER NOT NULL DEFAULT 0;
+ALTER TABLE state ADD COLUMN hash INTEGER NOT NULL DEFAULT 0;
+ALTER TABLE state ADD COLUMN hash_position INTEGER NOT NULL DEFAULT 0;
+)sql";
+
+// The tables of state format 2. docs/glossary.md explains the names `seat`, `guess`, `home` and `standing`.
+constexpr const char* kTeamTables = R"sql(
+CREATE TABLE setting (id INTEGER PRIMARY KEY, value INTEGER NOT NULL) STRICT;
+
+CREATE TABLE standing (account INTEGER PRIMARY KEY, standing INTEGER NOT NULL) STRICT;
+INSERT INTO standing SELECT id, 2 FROM account WHERE alive = 1 ORDER BY id LIMIT 1;  -- the first admin
+
+CREATE TABLE link (
+  id INTEGER PRIMARY KEY,
+  resets INTEGER NOT NULL,
+  creator INTEGER NOT NULL,
+  expires_ms INTEGER NOT NULL,
+  expires_at_unix_ms INTEGER NOT NULL,
+  uses_left INTEGER NOT NULL,
+  hash BLOB NOT NULL
+) STRICT;
+
+CREATE TABLE device (
+  session BLOB PRIMARY KEY,
+  at_unix_ms INTEGER NOT NULL,
+  address TEXT NOT NULL,
+  name TEXT NOT NULL
+) STRICT, WITHOUT ROWID;
+
+CREATE TABLE audit (
+  position INTEGER PRIMARY KEY,
+  shelf INTEGER NOT NULL,
+  serial INTEGER NOT NULL,
+  at_unix_ms INTEGER NOT NULL,
+  action INTEGER NOT NULL,
+  actor INTEGER NOT NULL,
+  subject INTEGER NOT NULL,
+  link INTEGER NOT NULL,
+  address TEXT NOT NULL,
+  device TEXT NOT NULL
+) STRICT;
+CREATE INDEX audit_by_shelf ON audit (shelf);
+
+CREATE TABLE home (
+  account INTEGER NOT NULL,
+  position INTEGER NOT NULL,
+  network TEXT NOT NULL,
+  PRIMARY KEY (account, position)
+) STRICT, WITHOUT ROWID;
+
+CREATE TABLE guess (
+  position INTEGER PRIMARY KEY,
+  expires_ms INTEGER NOT NULL,
+  name INTEGER NOT NULL,
+  network TEXT NOT NULL
+) STRICT;
+CREATE INDEX guess_by_name ON guess (name);
+CREATE INDEX guess_by_network ON guess (network);
+
+CREATE TABLE room (
+  id INTEGER PRIMARY KEY,
+  name TEXT NOT NULL,
+  topic TEXT NOT NULL,
+  by_invitation INTEGER NOT NULL,
+  hides_past INTEGER NOT NULL,
+  archived INTEGER NOT NULL,
+  members INTEGER NOT NULL,
+  key TEXT NOT NULL
+) STRICT;
+CREATE INDEX room_by_key ON room (key);
+
+CREATE TABLE seat (
+  room INTEGER NOT NULL,
+  account INTEGER NOT NULL,
+  since INTEGER NOT NULL,
+  reads_after INTEGER NOT NULL,
+  read_up_to INTEGER NOT NULL,
+  owner INTEGER NOT NULL,
+  muted INTEGER NOT NULL,
+  PRIMARY KEY (room, account)
+) STRICT, WITHOUT ROWID;
+CREATE INDEX seat_by_account ON seat (account);
+CREATE INDEX seat_by_rank ON seat (room, owner DESC, since);
+
+CREATE TABLE mention (
+  room INTEGER NOT NULL,
+  account INTEGER NOT NULL,
+  message INTEGER NOT NULL,
+  sender INTEGER NOT NULL,
+  PRIMARY KEY (room, account, message)
+) STRICT, WITHOUT ROWID;
+
+CREATE TABLE detail (
+  message INTEGER PRIMARY KEY,
+  version INTEGER NOT NULL,
+  reply_to INTEGER NOT NULL,
+  edited_at_unix_ms INTEGER NOT NULL,
+  retracted INTEGER NOT NULL,
+  pinned_in INTEGER NOT NULL,
+  mentioned BLOB NOT NULL
+) STRICT;
+CREATE INDEX detail_by_pin ON detail (pinned_in) WHERE pinned_in != 0;
+
+CREATE TABLE earlier_text (
+  position INTEGER PRIMARY KEY,
+  message INTEGER NOT NULL,
+  written_at_unix_ms INTEGER NOT NULL,
+  body TEXT NOT NULL
+) STRICT;
+CREATE INDEX earlier_text_by_message ON earlier_text (message);
+
+CREATE TABLE reaction (
+  message INTEGER NOT NULL,
+  position INTEGER NOT NULL,
+  account INTEGER NOT NULL,
+  emoji TEXT NOT NULL,
+  PRIMARY KEY (message, position)
+) STRICT, WITHOUT ROWID;
+
+CREATE TABLE profile (
+  account INTEGER PRIMARY KEY,
+  display_name TEXT NOT NULL,
+  key TEXT NOT NULL,
+  about TEXT NOT NULL
+) STRICT;
+)sql";
+
+constexpr const char* kFileTables = R"sql(
+CREATE TABLE file (
+  id INTEGER PRIMARY KEY,
+  name TEXT NOT NULL,
+  media_type TEXT NOT NULL,
+  size_bytes INTEGER NOT NULL,
+  width INTEGER NOT NULL,
+  height INTEGER NOT NULL,
+  preview_bytes INTEGER NOT NULL,
+  owner INTEGER NOT NULL,
+  unstored_bytes INTEGER NOT NULL,
+  uses INTEGER NOT NULL,
+  expires_ms INTEGER NOT NULL
+) STRICT;
+CREATE INDEX file_by_owner ON file (owner);
+CREATE INDEX file_by_expiry ON file (expires_ms) WHERE uses = 0;
+
+CREATE TABLE chunk (
+  file INTEGER NOT NULL,
+  number INTEGER NOT NULL,
+  hash BLOB NOT NULL,
+  size_bytes INTEGER NOT NULL,
+  stored INTEGER NOT NULL,
+  PRIMARY KEY (file, number)
+) STRICT, WITHOUT ROWID;
+CREATE INDEX chunk_by_hash ON chunk (hash, size_bytes, stored);
+
+CREATE TABLE file_use (
+  holder INTEGER NOT NULL,
+  place INTEGER NOT NULL,
+  file INTEGER NOT NULL,
+  conversation INTEGER NOT NULL,
+  PRIMARY KEY (holder, place)
+) STRICT, WITHOUT ROWID;
+CREATE INDEX file_use_by_file ON file_use (file);
+CREATE INDEX file_use_by_conversation ON file_use (conversation) WHERE place = 0;
+
+CREATE TABLE space (account INTEGER PRIMARY KEY, used_bytes INTEGER NOT NULL) STRICT;
+)sql";
+
+constexpr const char* kFourthTables = R"sql(
+CREATE TABLE task (
+  kind INTEGER NOT NULL,
+  subject INTEGER NOT NULL,
+  cursor INTEGER NOT NULL,
+  actor INTEGER NOT NULL,
+  PRIMARY KEY (kind, subject)
+) STRICT, WITHOUT ROWID;
+-- TaskKind::review_accounts, for the rooms and files of accounts that were disabled or deleted earlier.
+INSERT INTO task SELECT 5, 0, 0, 0 WHERE EXISTS (SELECT 1 FROM room) OR EXISTS (SELECT 1 FROM file);
+
+CREATE TABLE addition (
+  account INTEGER NOT NULL,
+  room INTEGER NOT NULL,
+  added_by INTEGER NOT NULL,
+  PRIMARY KEY (account, room)
+) STRICT, WITHOUT ROWID;
+CREATE INDEX addition_by_adder ON addition (account, added_by);
+
+CREATE INDEX standing_by_value ON standing (standing);
+)sql";
+
+// The SQL that each state format adds to the previous format.
+constexpr std::array<const char*, kStateFormat> kFormatSteps = {kTables, kTeamTables, kFileTables,
+                                                                kFourthTables};
+
+int pragma_of(SQLite::Database& db, const char* pragma) { return db.execAndGet(pragma).getInt(); }
+
+void check_format(int format) {
+  if (format > kStateFormat) {
+    throw StateFailure{{.what = "the state file has format " + std::to_string(format) +
+                                ", this version knows formats up to " + std::to_string(kStateFormat),
+                        .is_newer_format = true}};
+  }
+}
+
+void check_owner(SQLite::Database& db) {
+  if (pragma_of(db, "PRAGMA application_id") != kApplicationId) {
+    throw_damaged("this is an SQLite file, but not a state of Parley");
+  }
+}
+
+}  // namespace
+
+bool has_hash_columns(SQLite::Database& db) {
+  return sqlite3_table_column_metadata(db.getHandle(), "main", "state", "hash_position", nullptr, nullptr,
+                                       nullptr, nullptr, nullptr) == SQLITE_OK;
+}
+
+void prepare_schema(SQLite::Database& db) {
+  const int format = pragma_of(db, "PRAGMA user_version");
+  check_format(format);
+  if (format != 0) {
+    check_owner(db);
+    if (!has_hash_columns(db)) {
+      SQLite::Transaction transaction(db, SQLite::TransactionBehavior::IMMEDIATE);
+      db.exec(kHashColumns);
+      transaction.commit();
+    }
+    return;
+  }
+  if (pragma_of(db, "SELECT count(*) FROM sqlite_schema") != 0) {
+    throw_damaged("tables without a format version");
+  }
+  SQLite::Transaction transaction(db, SQLite::TransactionBehavior::IMMEDIATE);
+  db.exec(kTables);
+  db.exec(kHashColumns);
+  db.exec("PRAGMA application_id = " + std::to_string(kApplicationId));
+  db.exec("PRAGMA user_version = 1");
+  transaction.commit();
+}
+
+void raise_format(SQLite::Database& db, StateFormat from, StateFormat to) {
+  for (auto step = static_cast<std::size_t>(from); step < static_cast<std::size_t>(to); ++step) {
+    db.exec(kFormatSteps.at(step));
+  }
+  db.exec("PRAGMA user_version = " + std::to_string(static_cast<int>(to)));
+}
+
+void require_schema(SQLite::Database& db) {
+  const int format = pragma_of(db, "PRAGMA user_version");
+  check_format(format);
+  if (format == 0) {
+    throw StateFailure{{.what = "the state file is empty"}};
+  }
+  check_owner(db);
+}
+
+}  // namespace parley::chat

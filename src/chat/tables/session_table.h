@@ -1,0 +1,68 @@
+// SessionTable stores the sessions. Each row is keyed by the position that opened or last renewed the
+// session. All sessions have the same lifetime from that point, and cluster time never decreases, so the
+// order of positions is also the order of expiry. Private to chat, and used only on the thread that owns the
+// Store.
+#pragma once
+
+#include <cstring>
+#include <optional>
+#include <vector>
+
+#include "base/limits.h"
+#include "chat/model/format_limits.h"
+#include "chat/model/types.h"
+#include "chat/sqlite/sqlite.h"
+#include "chat/tables/bounded_cache.h"
+
+namespace parley::chat {
+
+struct SessionRow {
+  Position position;
+  SessionHash hash;
+  AccountId account;
+  std::int64_t created_ms = 0;  // In cluster time, like `expires_ms`.
+  std::int64_t expires_ms = 0;
+
+  [[nodiscard]] bool is_renewable(std::int64_t now_ms) const {
+    return now_ms - (expires_ms - base::kSessionLifetime_ms) >= kSessionRenewal_ms;
+  }
+  [[nodiscard]] bool was_renewed() const { return expires_ms - base::kSessionLifetime_ms > created_ms; }
+};
+
+struct SessionHashHash {
+  std::size_t operator()(const SessionHash& hash) const noexcept {
+    std::size_t value = 0;  // The input is a cryptographic hash, so any of its bytes will do.
+    std::memcpy(&value, hash.bytes.data(), sizeof(value));
+    return value;
+  }
+};
+
+class SessionTable {
+ public:
+  SessionTable(SQLite::Database& db, std::size_t cache_limit);
+  void forget_cached();
+
+  [[nodiscard]] std::optional<SessionRow> find(const SessionHash& hash);
+  // Returns the account's sessions in order of expiry, earliest first.
+  [[nodiscard]] std::vector<SessionRow> of(AccountId account);
+  // Returns the `limit` sessions that expire first.
+  [[nodiscard]] std::vector<SessionRow> oldest(std::size_t limit);
+
+  // Returns the cluster time at which the next session expires. The result is cached.
+  [[nodiscard]] std::optional<std::int64_t> first_expiry_ms();
+
+  void insert(const SessionRow& row);
+  void erase(const SessionRow& row);
+
+ private:
+  Prepared find_;
+  Prepared of_;
+  Prepared oldest_;
+  Prepared insert_;
+  Prepared erase_;
+  BoundedCache<SessionHash, SessionRow, SessionHashHash> by_hash_;
+  std::optional<SessionRow> first_;
+  bool first_known_ = false;
+};
+
+}  // namespace parley::chat

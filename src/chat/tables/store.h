@@ -1,0 +1,118 @@
+// Store bundles all tables of the state on one SQLite connection. The StateMachine has a Store for writing,
+// and each Reader has its own Store for reading. A Store is used only on its owner's thread. Private to chat.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+
+#include "chat/model/format_limits.h"
+#include "chat/sqlite/sqlite.h"
+#include "chat/tables/access_and_login_limit_tables.h"
+#include "chat/tables/account_table.h"
+#include "chat/tables/event_table.h"
+#include "chat/tables/file_table.h"
+#include "chat/tables/message_table.h"
+#include "chat/tables/node_table.h"
+#include "chat/tables/room_tables.h"
+#include "chat/tables/row_hash.h"
+#include "chat/tables/session_table.h"
+#include "chat/tables/state_row.h"
+#include "chat/tables/stored_result_table.h"
+#include "chat/tables/task_table.h"
+
+namespace parley::chat {
+
+struct Store {
+  Store(SQLite::Database& db, std::size_t cache_limit)
+      : state_rows(db),
+        accounts(db, cache_limit),
+        sessions(db, cache_limit),
+        conversations(db, cache_limit),
+        messages(db, hints),
+        results(db, hints),
+        events(db),
+        nodes(db),
+        access(db, format),
+        audit(db, format),
+        guesses(db, format),
+        rooms(db, format, cache_limit),
+        details(db, format),
+        profiles(db, format),
+        files(db, format),
+        tasks(db, format) {}
+
+  // Discards all cached and pending rows, and reloads the state row. Call this after a rollback, and when a
+  // reader moves to a new read snapshot.
+  void reload() {
+    accounts.forget_cached();
+    sessions.forget_cached();
+    conversations.forget_cached();
+    messages.forget_cached();
+    results.forget_cached();
+    access.forget_cached();
+    guesses.forget_cached();
+    rooms.forget_cached();
+    details.forget_cached();
+    files.forget_cached();
+    tasks.forget_cached();
+    row = state_rows.load();
+    format = state_rows.load_format();
+  }
+
+  // Writes the new rows that are still buffered in memory to SQLite (see chat/tables/insert_buffer.h).
+  void write_behind() {
+    messages.write_behind();
+    results.write_behind();
+  }
+  // Returns the amount that the buffered rows will add to the state hash.
+  [[nodiscard]] std::uint64_t hash_behind() const { return messages.hash_behind() + results.hash_behind(); }
+
+  // Whether the account exists and is not deleted.
+  [[nodiscard]] bool is_alive(AccountId id) {
+    const auto account = accounts.find(id);
+    return account && account->alive;
+  }
+  // Whether the account is neither deleted nor disabled.
+  [[nodiscard]] bool is_active(AccountId id) {
+    return is_alive(id) && access.standing(id) != Standing::disabled;
+  }
+
+  // Also works for a deleted account. Returns an empty string if the account never existed.
+  [[nodiscard]] std::string name_of(AccountId id);
+  // Returns the account that `target` refers to, or nullopt if it does not exist or was deleted.
+  [[nodiscard]] std::optional<AccountRow> find(const Whom& whom);
+  // Like find(), but also returns a deleted account if `target` has its id.
+  [[nodiscard]] std::optional<AccountRow> find_including_deleted(const Whom& whom);
+  [[nodiscard]] GuessBudget guess_budget(NameKey name, AccountId account, const Origin& from) {
+    return guesses.budget(name, account, from.network, row.stamp);
+  }
+
+  StateFormat format = StateFormat::first;
+  RowHints hints;
+  StateRowTable state_rows;
+  AccountTable accounts;
+  SessionTable sessions;
+  ConversationTable conversations;
+  MessageTable messages;
+  ResultTable results;
+  EventTable events;
+  NodeTable nodes;
+  AccessTable access;
+  AuditTable audit;
+  GuessTable guesses;
+  RoomTable rooms;
+  DetailTable details;
+  ProfileTable profiles;
+  FileTable files;
+  TaskTable tasks;
+  StateRow row;
+};
+
+// Returns a time that is acceptable in a new request id: the wall time, or just after the highest forgotten
+// request id if that is later.
+[[nodiscard]] std::int64_t server_time_unix_ms(const StateRow& row);
+
+// Returns the oldest position after which a watch can resume without missing events.
+[[nodiscard]] Position replay_horizon(const StateRow& row, const FormatLimits& limits);
+
+}  // namespace parley::chat

@@ -1,0 +1,107 @@
+// ResultTable holds the stored results of writes, keyed by request id and owner. They give a retry the same
+// response as the first attempt, without a second effect. A row holds only the values that cannot be
+// recovered from the repeated request. Private to chat, and used only on the thread that owns the Store.
+#pragma once
+
+#include <array>
+#include <bitset>
+#include <optional>
+#include <string>
+#include <tuple>
+#include <vector>
+
+#include "base/request_id.h"
+#include "chat/commands/command.h"
+#include "chat/model/command_result.h"
+#include "chat/sqlite/sqlite.h"
+#include "chat/tables/account_table.h"
+#include "chat/tables/insert_buffer.h"
+
+namespace parley::chat {
+
+// The scope within which a request id is unique. This is normally the caller's account. It is the account
+// name for CreateAccount, the link for ResetPassword, and 0 for the operator.
+struct ResultOwner {
+  std::int64_t key = 0;  // An account id, or the hash of a name or link with the sign bit set.
+  bool operator==(const ResultOwner&) const = default;
+};
+[[nodiscard]] ResultOwner owner_of(const Command& command);
+
+// The first half of the hash of the session that a command opens or runs in. All zero if there is no session.
+using SessionMark = std::array<std::uint8_t, 16>;
+[[nodiscard]] SessionMark mark_of(const Command& command);
+
+struct StoredResult {
+  ResultOwner owner;
+  Position position;
+  std::int64_t cluster_time_ms = 0;
+  std::uint64_t digest = 0;
+  Verdict verdict = Verdict::done;
+  SessionMark session{};
+  std::string details;  // The output of encode_result_details().
+};
+
+// Encodes the parts of `result` that cannot be recovered from the request.
+[[nodiscard]] std::string details_of(const Command& command, const CommandResult& result);
+// Reconstructs the original result from the stored result and the repeated command.
+[[nodiscard]] CommandResult rebuild(const Command& command, const StoredResult& stored,
+                                    AccountTable& accounts);
+
+// New rows are buffered in memory and inserted in batches (chat/tables/insert_buffer.h).
+class ResultTable {
+ public:
+  struct Key {
+    base::RequestId id;
+    ResultOwner owner;
+    std::int64_t cluster_time_ms = 0;
+  };
+
+  ResultTable(SQLite::Database& db, RowHints& hints);
+  void write_behind();
+  [[nodiscard]] std::uint64_t hash_behind() const { return behind_.hash(); }
+  void forget_cached();
+
+  [[nodiscard]] std::optional<StoredResult> find(const base::RequestId& id, ResultOwner owner);
+  // Like find(), but also accepts a result with the same session prefix. This finds the result for a caller
+  // whose session has ended, and whose account is therefore unknown.
+  [[nodiscard]] std::optional<StoredResult> find_matching(const base::RequestId& id, ResultOwner owner,
+                                                          const SessionMark& session);
+  void insert(const base::RequestId& id, StoredResult row);
+  // `key` must come from lowest(limit), which ensures that its row is no longer buffered.
+  void erase(const Key& key);
+  // Returns the `limit` keys with the lowest request ids, in ascending order.
+  [[nodiscard]] std::vector<Key> lowest(std::size_t limit);
+  // Returns the key with the lowest request id. The result is cached.
+  [[nodiscard]] const std::optional<Key>& lowest();
+
+ private:
+  struct Row {
+    base::RequestId id;
+    StoredResult stored;
+
+    [[nodiscard]] auto columns() const {
+      return std::make_tuple(blob_of(id.bytes), stored.owner.key, stored.position, stored.cluster_time_ms,
+                             stored.digest, static_cast<int>(stored.verdict), blob_of(stored.session),
+                             Blob{stored.details});
+    }
+  };
+
+  [[nodiscard]] const base::RequestId& highest_written();
+  [[nodiscard]] std::vector<Key> lowest_written(std::size_t limit);
+
+  RowsBehind<Row> behind_;
+  // Has a bit set for the last two bytes of each buffered id, so that most lookups need not scan the buffer.
+  std::bitset<1U << 16U> tails_behind_;
+  std::optional<base::RequestId> lowest_behind_;  // The lowest buffered id. Absent if the buffer is empty.
+  // An upper bound on the ids in SQLite. Absent until it is first needed.
+  std::optional<base::RequestId> highest_written_;
+  Prepared find_;
+  Prepared find_matching_;
+  Prepared highest_;
+  Prepared erase_;
+  Prepared lowest_;
+  std::optional<Key> lowest_key_;
+  bool lowest_known_ = false;
+};
+
+}  // namespace parley::chat

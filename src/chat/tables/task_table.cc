@@ -1,0 +1,26 @@
+#include "chat/tables/task_table.h"
+
+namespace parley::chat {
+
+std::optional<Task> TaskTable::first() {
+  if (!sql_.has_tables()) {
+    return std::nullopt;  // Not cached, because raising the format may insert a task.
+  }
+  if (!first_) {
+    first_.emplace(sql_.first<Task>("SELECT * FROM task ORDER BY kind, subject"));
+  }
+  return *first_;
+}
+
+void TaskTable::put(const Task& task) {
+  forget_cached();
+  sql_.change("INSERT OR REPLACE INTO task VALUES (?, ?, ?, ?)", task.kind, task.subject, task.cursor,
+              task.actor);
+}
+
+void TaskTable::erase(const Task& task) {
+  forget_cached();
+  sql_.change("DELETE FROM task WHERE kind = ? AND subject = ?", task.kind, task.subject);
+}
+
+}  // namespace parley::chat

@@ -1,0 +1,156 @@
+#include "cli/args/input_validation.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <cstdio>
+#include <string>
+#include <system_error>
+
+#include "base/limits.h"
+#include "base/text/normalize_text.h"
+#include "cli/process/exit_code.h"
+#include "cli/terminal/terminal_escaping.h"
+
+namespace parley::cli {
+namespace {
+
+std::unexpected<base::Error> invalid_input(const char* reason, const char* field, std::string limit,
+                                           std::string what) {
+  auto error = base::refused(base::Code::invalid_argument, reason, std::move(what));
+  error.field = field;
+  error.limit = std::move(limit);
+  return std::unexpected(std::move(error));
+}
+
+std::unexpected<base::Error> invalid_password(const char* trouble) {
+  const std::string limit = fmt::format("{} to {} bytes", base::kMinPasswordBytes, base::kMaxPasswordBytes);
+  return invalid_input("INVALID_PASSWORD", "password", limit,
+                       fmt::format("the password {}; a password has {}", trouble, limit));
+}
+
+std::unexpected<base::Error> password_in_no_utf8() {
+  return invalid_input("INVALID_UTF8", "password", "valid UTF-8",
+                       "the password is not UTF-8; save it as UTF-8");
+}
+
+// True if text that is valid UTF-8 is probably in another encoding. Bytes 0 to 6 indicate UTF-16 without a
+// byte-order mark, and ESC $ indicates ISO-2022-JP. Neither occurs in typed text.
+bool is_encoded(std::string_view text) {
+  constexpr char kLastOfUtf16 = 6;
+  return std::ranges::any_of(text, [](char c) { return c >= 0 && c <= kLastOfUtf16; }) ||
+         text.contains("\x1b$");
+}
+
+// Accepts capital letters, because the nodes treat names as case-insensitive.
+bool is_name_char(char c) {
+  return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '.' || c == '_' ||
+         c == '-';
+}
+
+// Returns the content of standard input without its final line break.
+base::Result<std::string> read_body() {
+  // Read enough that any longer input also exceeds the limit after conversion. The worst case is a CR LF in
+  // UTF-16, whose four bytes become one.
+  std::string bytes(4 * (base::kMaxBodyBytes + 4), '\0');
+  const std::size_t length_bytes = std::fread(bytes.data(), 1, bytes.size(), stdin);
+  if (std::ferror(stdin) != 0) {
+    return std::unexpected(
+        usage_error("standard input cannot be read: " + std::generic_category().message(errno)));
+  }
+  bytes.resize(length_bytes);
+  std::string body = base::plain_text(bytes);
+  if (body.ends_with('\n')) {
+    body.pop_back();
+  }
+  return body;
+}
+
+}  // namespace
+
+base::Result<std::string> body_of(const std::vector<std::string>& words) {
+  if (words.size() == 1 && words.front() == "-") {
+    return read_body();
+  }
+  std::string body;
+  for (const std::string& word : words) {
+    body += (&word == words.data() ? "" : " ") + word;
+  }
+  // For a file with Windows line endings, "$(cat letter.txt)" strips the final LF but leaves the CR.
+  if (body.ends_with('\r')) {
+    body.pop_back();
+  }
+  // The shell drops the NUL bytes of UTF-16 text, so such text cannot be decoded reliably. It is returned
+  // unchanged, and check_body() rejects it.
+  return is_utf8(body) ? base::plain_text(body) : body;
+}
+
+base::Result<void> check_name(std::string_view name) {
+  const std::string limit = fmt::format("1 to {} of a-z 0-9 . _ -", base::kMaxNameBytes);
+  if (name.empty()) {
+    return invalid_input("INVALID_NAME", "name", limit, "the name is empty; a name has " + limit);
+  }
+  if (name.size() > base::kMaxNameBytes) {
+    return invalid_input("INVALID_NAME", "name", limit, "the name is too long; a name has " + limit);
+  }
+  if (!std::ranges::all_of(name, is_name_char)) {
+    return invalid_input("INVALID_NAME", "name", limit,
+                         fmt::format("\"{}\" is not a name; a name has {}", name, limit));
+  }
+  return {};
+}
+
+base::Result<void> check_pattern(std::string_view pattern) {
+  const std::string limit = fmt::format("{} characters", base::kMaxGlobChars);
+  return is_utf8(pattern) ? base::Result<void>()
+                          : invalid_input("INVALID_UTF8", "pattern", limit,
+                                          "the pattern is not UTF-8; it has at most " + limit + " of it");
+}
+
+base::Result<void> check_body(std::string_view body) {
+  const std::string limit = fmt::format("1 to {} bytes", base::kMaxBodyBytes);
+  if (body.size() > base::kMaxBodyBytes) {
+    return invalid_input("INVALID_BODY", "body", limit,
+                         fmt::format("the message is too long; a message has {}", limit));
+  }
+  if (!is_utf8(body) || is_encoded(body)) {
+    return invalid_input("INVALID_UTF8", "body", "valid UTF-8",
+                         "the text is not UTF-8; save it as UTF-8 and send it again");
+  }
+  if (is_blank(body)) {
+    return invalid_input("INVALID_BODY", "body", limit, "the message is empty");
+  }
+  return {};
+}
+
+base::Result<void> check_password(std::string_view password) {
+  if (password.empty()) {
+    return invalid_password("is empty");
+  }
+  if (password.size() > base::kMaxPasswordBytes) {
+    return invalid_password("is too long");
+  }
+  return is_utf8(password) ? base::Result<void>() : password_in_no_utf8();
+}
+
+base::Result<void> check_new_password(std::string_view password) {
+  if (const auto good = check_password(password); !good) {
+    return good;
+  }
+  if (password.contains('\0')) {
+    return password_in_no_utf8();  // NUL bytes indicate UTF-16 without a byte-order mark.
+  }
+  if (terminal_line(password) != password) {
+    return invalid_input("INVALID_PASSWORD", "password", "what can be typed",
+                         "the password has a key or an invisible character in it that is hard to type again");
+  }
+  return password.size() >= base::kMinPasswordBytes ? base::Result<void>() : invalid_password("is too short");
+}
+
+bool can_be_sent_as_token(std::string_view token) {
+  return !token.empty() && token.size() <= kMaxTokenBytes &&
+         std::ranges::all_of(token, [](char c) { return c > ' ' && c < '\x7f'; });
+}
+
+}  // namespace parley::cli

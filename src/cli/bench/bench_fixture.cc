@@ -1,0 +1,60 @@
+#include "cli/bench/bench_fixture.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <utility>
+
+namespace parley::cli {
+namespace {
+
+// Few accounts, because each costs the nodes two password hashes. Sharing them between the clients does not
+// affect the results.
+constexpr std::size_t kBenchAccounts = 4;
+// The deletion gives up after all servers have refused connections for this long.
+constexpr std::chrono::milliseconds kNobodyAnswers{1'000};
+// Signals are ignored for this long after the deletion starts. By then the user has seen the progress line,
+// so a further Ctrl-C is deliberate.
+constexpr std::chrono::milliseconds kSeen{2'000};
+
+client::ClientOptions without_session(client::ClientOptions options) {
+  options.token.clear();
+  return options;
+}
+
+}  // namespace
+
+Ground::Ground(const Session& session)
+    : client_options_(without_session(session.client_options())),
+      client_(client_options_),
+      accounts_(client_, "bench") {}
+
+std::optional<base::Error> Ground::make(const client::CallOptions& call) {
+  if (auto error = accounts_.make(kBenchAccounts, call)) {
+    return error;
+  }
+  client_options_.token = accounts_.all().front().token;
+  client_.set_token(client_options_.token);
+  const auto status = client_.get_status({}, call);
+  if (!status) {
+    return status.error();
+  }
+  for (const v1::Node& node : status->nodes()) {
+    if (const auto address = base::parse_address(node.client_addr())) {
+      nodes_.push_back(*address);
+    }
+  }
+  return std::nullopt;
+}
+
+std::vector<load::AccountLeft> Ground::clear(std::chrono::milliseconds patience) {
+  if (accounts_.count() == 0) {
+    return {};
+  }
+  const Progress progress(fmt::format("deleting {} accounts", accounts_.count()),
+                          {.again_ends = false, .deaf_for = kSeen});
+  return accounts_.remove(
+      {.timeout = patience, .stop = progress.interruption().stop_token(), .nobody_after = kNobodyAnswers});
+}
+
+}  // namespace parley::cli

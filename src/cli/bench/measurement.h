@@ -1,0 +1,61 @@
+// Measurement runs one benchmark: preparation, warm-up, the measured interval, and the wait for the last
+// responses. It collects the results in a BenchReport.
+//
+// Used only on the main thread.
+#pragma once
+
+#include <chrono>
+#include <cstddef>
+#include <expected>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "base/error.h"
+#include "cli/bench/bench_fixture.h"
+#include "cli/bench/bench_options.h"
+#include "cli/bench/bench_report.h"
+#include "cli/bench/outage_detector.h"
+#include "cli/context/cli_context.h"
+#include "cli/terminal/progress.h"
+#include "load/load_generator.h"
+#include "load/watcher_pool.h"
+
+namespace parley::cli {
+
+class Measurement {
+ public:
+  Measurement(const Session& session, const BenchOptions& options, const Ground& ground, Progress& progress);
+
+  // Ctrl-C ends the measured interval early, and the report covers the time until then. Returns an error if
+  // nothing could be measured.
+  [[nodiscard]] std::expected<BenchReport, base::Error> run();
+
+ private:
+  using Time = std::chrono::steady_clock::time_point;
+
+  [[nodiscard]] load::LoadOptions load_options() const;
+  [[nodiscard]] bool is_interrupted() const;
+  // Fills the conversations before a benchmark with reads, so that each read returns a full page.
+  [[nodiscard]] std::optional<base::Error> write_first_messages() const;
+  [[nodiscard]] std::optional<base::Error> open_watches();
+  // Runs the load until `end` or an interrupt, in short time slices, and calls `after_slice` after each.
+  void load_until(load::Load& load, Time end, load::Figures& figures,
+                  const std::function<void()>& after_slice) const;
+  // Runs the measured interval, which follows the warm-up.
+  void measure(load::Load& load, BenchReport& report);
+  void finish(load::Load& load, BenchReport& report) const;
+  [[nodiscard]] WatchReport watch_report() const;
+  void tell(const std::vector<Outage>& outages, BenchReport& report) const;
+
+  const Session& session_;
+  const BenchOptions& options_;
+  const Ground& ground_;
+  Progress& progress_;
+  std::unique_ptr<load::Watchers> watchers_;
+  std::size_t lost_before_ = 0;  // How often watches had lost their node before the measured interval began.
+};
+
+}  // namespace parley::cli

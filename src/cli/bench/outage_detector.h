@@ -1,0 +1,62 @@
+// OutageDetector produces the outages that `parley bench failover` reports. It matches the gaps between
+// acknowledgements with the changes of leader. A gap is reported if it is long enough, and a change of leader
+// is always reported. The detector reads no clock.
+//
+// Not thread-safe.
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "load/gap_tracker.h"
+#include "load/leader_poller.h"
+
+namespace parley::cli {
+
+struct Outage {
+  load::Gap gap;
+  std::uint32_t leader_before = 0;  // Zero if unknown.
+  std::uint32_t leader_after = 0;
+  bool is_over = true;
+  bool operator==(const Outage&) const = default;
+};
+
+class Outages {
+ public:
+  using Time = std::chrono::steady_clock::time_point;
+
+  // A gap shorter than `min_gap` is reported only together with a change of leader.
+  explicit Outages(std::chrono::nanoseconds over) : over_(over) {}
+
+  void add(const std::vector<load::Gap>& gaps);
+  // Takes the latest observation of the leader, and returns the outages that are now complete and were not
+  // returned before. `open_gap` is the current gap since the last acknowledgement.
+  [[nodiscard]] std::vector<Outage> take(const std::optional<load::Leadership>& latest,
+                                         const load::Gap& open);
+  // Returns all remaining outages at the end of the benchmark, including one that is still in progress.
+  [[nodiscard]] std::vector<Outage> finish(const load::Gap& open);
+
+ private:
+  // A change of leader, which took place between the last observation of the old leader (`from`) and the
+  // first observation of the newest leader (`to`).
+  struct Change {
+    std::uint32_t leader_before = 0;
+    Time from;
+    Time to;
+  };
+  [[nodiscard]] Outage take_change();
+
+  const std::chrono::nanoseconds over_;
+  std::vector<load::Gap> gaps_;  // Gaps that have not been reported yet.
+  std::optional<load::Leadership> leader_;
+  std::optional<Change> change_;  // A change that has not been reported yet.
+};
+
+// Returns a line such as "21:40:03  no answer for 31 ms, node 2 led, now node 1".
+[[nodiscard]] std::string describe(const Outage& outage);
+[[nodiscard]] std::string to_json(const Outage& outage);
+
+}  // namespace parley::cli

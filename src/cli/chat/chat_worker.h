@@ -1,0 +1,65 @@
+// ChatWorker makes the blocking calls of `parley chat` on its own thread, so that the user can keep typing.
+// It sends messages, marks messages as read and fetches the history, in the order of the requests.
+//
+// Call its methods on the main thread. The callbacks are posted to the mailbox, so they also run there.
+#pragma once
+
+#include <condition_variable>
+#include <cstdint>
+#include <deque>
+#include <functional>
+#include <mutex>
+#include <string>
+#include <thread>
+#include <vector>
+
+#include "cli/chat/chat_transcript.h"
+#include "cli/process/mailbox.h"
+#include "client/client.h"
+
+namespace parley::cli {
+
+using SendOutcome = client::WriteOutcome<v1::SendMessageResponse>;
+
+struct ChatCallbacks {
+  std::function<void(const std::string& body, const SendOutcome&)> on_sent;
+  // Called when an attempt to send fails and will be retried: for the first failure, and again whenever the
+  // outcome changes between refused and unknown.
+  std::function<void(const std::string& body, const client::Retry&)> on_retry;
+  // Receives the messages oldest first.
+  std::function<void(const base::Result<std::vector<v1::Message>>&)> on_history;
+};
+
+class ChatSender {
+ public:
+  ChatSender(client::Client& client, ChatParties parties, Mailbox& mailbox, ChatCallbacks callbacks);
+  ~ChatSender();
+  ChatSender(const ChatSender&) = delete;
+  ChatSender& operator=(const ChatSender&) = delete;
+
+  // Cancels the running job and all queued jobs, and joins the thread. On return, their outcomes have been
+  // posted to the mailbox. This object must stay alive until the mailbox has run those callbacks. Jobs that
+  // are requested after stop() never run.
+  void stop();
+
+  void send(std::string body);
+  void mark_read(std::vector<std::uint64_t> ids);
+  void fetch_history(std::int32_t count);
+
+ private:
+  using Job = std::function<void(const std::stop_token&)>;
+  void add(Job job);
+  void run(const std::stop_token& stop);
+  void send_now(const std::string& body, const std::stop_token& stop);
+
+  client::Client& client_;
+  const ChatParties parties_;
+  Mailbox& mailbox_;
+  const ChatCallbacks callbacks_;
+  std::mutex mutex_;
+  std::condition_variable_any changed_;
+  std::deque<Job> jobs_;  // Guarded by mutex_.
+  std::jthread thread_;
+};
+
+}  // namespace parley::cli

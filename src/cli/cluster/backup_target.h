@@ -1,0 +1,40 @@
+// BackupTarget is the destination of `parley cluster backup`: either a new file or a stream.
+//
+// Used only on the main thread.
+#pragma once
+
+#include <expected>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "base/os/atomic_file.h"
+#include "base/os/file_descriptor.h"
+
+namespace parley::cli {
+
+class BackupTarget {
+ public:
+  // "-", /dev/stdout, /dev/fd/N, FIFOs and character devices are streams. Opening a FIFO waits for its
+  // reader. Any other path must not exist yet.
+  [[nodiscard]] static std::expected<BackupTarget, std::string> open(const std::string& path);
+
+  [[nodiscard]] bool is_stream() const { return stream_.number() >= 0; }
+  // If true, nothing else may be printed to standard output.
+  [[nodiscard]] bool is_standard_output() const { return is_standard_output_; }
+
+  // Call once before write(). Creates a file's temporary copy, which the destructor removes unless finish()
+  // succeeded. This is separate from open() so that the caller can first start to handle signals.
+  [[nodiscard]] std::expected<void, std::string> begin();
+  // Blocks while the reader of a stream is busy.
+  [[nodiscard]] std::expected<void, std::string> write(std::string_view bytes);
+  [[nodiscard]] std::expected<void, std::string> finish();
+
+ private:
+  std::string path_;
+  std::optional<base::NewFile> file_;
+  base::Descriptor stream_{-1};
+  bool is_standard_output_ = false;
+};
+
+}  // namespace parley::cli

@@ -1,0 +1,92 @@
+#include "cli/cluster/verify_report.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <string_view>
+
+#include "cli/terminal/terminal_escaping.h"
+
+namespace parley::cli {
+namespace {
+
+bool has_told(v1::Likeness likeness) {
+  return likeness == v1::LIKENESS_SAME || likeness == v1::LIKENESS_DIFFERS ||
+         likeness == v1::LIKENESS_DISPUTED;
+}
+
+std::string_view words_for(v1::Likeness likeness) {
+  switch (likeness) {
+    case v1::LIKENESS_SAME:
+      return "the same";
+    case v1::LIKENESS_DIFFERS:
+      return "DIFFERENT: it takes those of the others, and keeps its own in state.db.given-up";
+    case v1::LIKENESS_DISPUTED:
+      return "DIFFERENT: no majority agrees, so nobody takes another's";
+    case v1::LIKENESS_NOT_COUNTED:
+      return "not known yet: ask again in a while";
+    case v1::LIKENESS_SILENT:
+      return "no answer";
+    default:
+      return "?";
+  }
+}
+
+void add_lost_files(const v1::VerifyFilesResponse& answer, std::vector<std::string>& lines) {
+  if (answer.lost_files().empty()) {
+    return;
+  }
+  lines.emplace_back();
+  lines.emplace_back(
+      std::ranges::any_of(answer.nodes(), &v1::NodeFiles::silent)
+          ? "These files cannot be opened now. A node that did not answer may have them, so start it again."
+          : "No node has a good copy of these files. Uploading the same file again repairs it.");
+  for (const v1::LostFile& file : answer.lost_files()) {
+    lines.push_back(fmt::format("  file {} of {}: {}", file.file_id(), terminal_line(file.owner()),
+                                terminal_line(file.name())));
+  }
+  if (answer.more_lost_files()) {
+    lines.emplace_back("  This list is cut short: more files may be affected.");
+  }
+}
+
+}  // namespace
+
+std::vector<std::string> verdict_table(const v1::VerifyNodesResponse& answer) {
+  std::vector<std::string> lines{"node  position  data"};
+  for (const v1::ComparedNode& node : answer.nodes()) {
+    const std::string position = has_told(node.likeness()) ? std::to_string(answer.position()) : "-";
+    lines.push_back(fmt::format("{:>4}  {:>8}  {}", node.node_id(), position, words_for(node.likeness())));
+  }
+  return lines;
+}
+
+std::vector<std::string> verdict_table(const v1::VerifyFilesResponse& answer) {
+  std::vector<std::string> lines{"", "node    chunks  files"};
+  for (const v1::NodeFiles& node : answer.nodes()) {
+    std::string words =
+        node.lacking() == 0
+            ? "whole"
+            : fmt::format("{} LACKING: no node gave them, or the disk is full", node.lacking());
+    words += node.mended() == 0 ? "" : fmt::format("; {} mended from other nodes", node.mended());
+    lines.push_back(fmt::format("{:>4}  {:>8}  {}", node.node_id(),
+                                node.silent() ? "-" : std::to_string(node.chunks()),
+                                node.silent() ? "no answer" : words));
+  }
+  add_lost_files(answer, lines);
+  return answer.nodes().empty() ? std::vector<std::string>() : lines;
+}
+
+ExitCode exit_code_of(const v1::VerifyNodesResponse& answer) {
+  if (std::ranges::any_of(answer.nodes(), [](const v1::ComparedNode& node) {
+        return has_told(node.likeness()) && node.likeness() != v1::LIKENESS_SAME;
+      })) {
+    return ExitCode::refused;
+  }
+  return std::ranges::any_of(answer.nodes(),
+                             [](const v1::ComparedNode& node) { return has_told(node.likeness()); })
+             ? ExitCode::done
+             : ExitCode::unavailable;
+}
+
+}  // namespace parley::cli

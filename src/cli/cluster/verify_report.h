@@ -1,0 +1,19 @@
+// Turns the results of `parley cluster verify` into tables with one row per node, and into an exit code.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "cli/process/exit_code.h"
+#include "parley/v1/api.pb.h"
+
+namespace parley::cli {
+
+[[nodiscard]] std::vector<std::string> verdict_table(const v1::VerifyNodesResponse& answer);
+// Returns no lines if the response lists no nodes, as in a cluster without files.
+[[nodiscard]] std::vector<std::string> verdict_table(const v1::VerifyFilesResponse& answer);
+// Returns `done` if all nodes that reported a state hash agree, `refused` if any of them differs, and
+// `unavailable` if no node has reported yet.
+[[nodiscard]] ExitCode exit_code_of(const v1::VerifyNodesResponse& answer);
+
+}  // namespace parley::cli

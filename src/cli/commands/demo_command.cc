@@ -1,0 +1,72 @@
+// Defines the options of the `demo` command. The demo itself is in the demo folder.
+#include <fmt/format.h>
+
+#include <filesystem>
+#include <memory>
+#include <system_error>
+
+#include "cli/args/value_parsers.h"
+#include "cli/commands/program.h"
+#include "cli/demo/auto_script.h"
+#include "cli/demo/demo.h"
+
+namespace parley::cli {
+namespace {
+
+// Returns the path of parleyd, which is expected in the same folder as this program.
+std::filesystem::path parleyd() {
+  std::error_code error;
+  return std::filesystem::read_symlink("/proc/self/exe", error).parent_path() / "parleyd";
+}
+
+ExitCode run_demo(const Session& session, demo::DemoOptions options) {
+  options.program = parleyd();
+  options.json = session.json();
+  if (!std::filesystem::exists(options.program)) {
+    return session.fail_usage("there is no " + options.program.string() + " to start nodes with");
+  }
+  return demo::run_demo(options);
+}
+
+}  // namespace
+
+void add_demo_command(Command& program) {
+  const auto options = std::make_shared<demo::DemoOptions>();
+  options->script = demo::kWholeScript;
+  const auto data = std::make_shared<std::string>();
+  Command& command =
+      add_command(program, "demo",
+                  "Five nodes on this machine, two who talk, and keys to break things: nothing gets lost",
+                  "parley demo\n  parley demo --auto");
+  command.options = {
+      {.name = "--data",
+       .value = "DIR",
+       .about = "Keep the nodes' data here (default: a temporary folder)",
+       .take = text_into(*data)},
+      {.name = "--auto",
+       .value = {},
+       .about = "Press the keys by itself, through everything, and quit",
+       .take = flag_into(options->is_auto)},
+      {.name = "--script",
+       .value = "KEYS",
+       .about = fmt::format("The keys that --auto presses: l k f c b w a s (default {})", demo::kWholeScript),
+       .take = text_into(options->script)},
+      {.name = "--pause",
+       .value = "SECONDS",
+       .about = fmt::format("Seconds of calm between two of them (default {})", options->pause_s),
+       .take = number_into(options->pause_s, 0.1, 3'600)},
+      {.name = "--rate",
+       .value = "N",
+       .about = fmt::format("Messages a second, of both together (default {})", options->rate_per_s),
+       .take = number_into(options->rate_per_s, 1, 2'000)},
+      {.name = "--namespaces",
+       .value = {},
+       .about = "Each node in a network namespace with its own address, as on several machines (root)",
+       .take = flag_into(options->namespaces)}};
+  command.run = [options, data](Session& session) {
+    options->data = *data;
+    return run_demo(session, *options);
+  };
+}
+
+}  // namespace parley::cli

@@ -1,0 +1,186 @@
+// The `cluster doctor` command: probes the ports, /metrics and /readyz of all nodes in parallel, which needs
+// no login, and prints the resulting diagnosis.
+#include <fmt/format.h>
+#include <google/protobuf/struct.pb.h>
+#include <google/protobuf/util/json_util.h>
+
+#include <algorithm>
+#include <array>
+#include <future>
+#include <memory>
+
+#include "base/limits.h"
+#include "base/net/web_address.h"
+#include "base/text/prometheus_text.h"
+#include "cli/cluster/diagnosis.h"
+#include "cli/commands/program.h"
+#include "cli/context/admin_socket.h"
+#include "cli/terminal/terminal_escaping.h"
+#include "tls/blocking_connection.h"
+#include "tls/http_get.h"
+
+namespace parley::cli {
+namespace {
+
+double wall_clock_s() {
+  return std::chrono::duration<double>(std::chrono::system_clock::now().time_since_epoch()).count();
+}
+
+std::vector<std::string> reasons_in(const std::string& readiness) {
+  std::vector<std::string> reasons;
+  if (google::protobuf::Struct json; google::protobuf::util::JsonStringToMessage(readiness, &json).ok()) {
+    for (const auto& reason : (*json.mutable_fields())["reasons"].list_value().values()) {
+      reasons.push_back(reason.string_value());
+    }
+  }
+  return reasons;
+}
+
+// Reads the node's /metrics and /readyz. Returns nullopt if the node does not respond with its metrics.
+std::optional<NodeReport> report_of(const base::Address& address, const std::string& cluster_id,
+                                    tls::Line::Time deadline) {
+  const double asked_s = wall_clock_s();
+  const std::string metrics = tls::look_at(address, "/metrics", deadline).value_or("");
+  const double answered_s = std::max(asked_s, wall_clock_s());
+  const auto metric = [&metrics](std::string_view name) { return base::find_metric(metrics, name); };
+  NodeReport report{.version = base::find_metric_label(metrics, "parley_build_info"),
+                    .troubles = reasons_in(tls::look_at(address, "/readyz", deadline).value_or("")),
+                    .is_writable = metric("parley_writable") == 1,
+                    .is_disk_full = metric("parley_disk_full") == 1,
+                    .free_bytes = metric("parley_disk_free_bytes"),
+                    .lacking_chunks = metric("parley_lacking_chunks").value_or(0),
+                    .is_file_disk_full = metric("parley_file_disk_full") == 1,
+                    .is_certificate_refused = metric("parley_certificate_refused") == 1,
+                    .certificate_problem = base::find_metric_label(metrics, "parley_certificate_problem"),
+                    .takes_clear = metric("parley_tls_only") != 1};
+  const std::string its_cluster = base::find_metric_label(metrics, "parley_cluster_info");
+  report.is_foreign = !its_cluster.empty() && !cluster_id.empty() && its_cluster != cluster_id;
+  if (const auto writes = metric("parley_log_writes_total"); writes > 0) {
+    report.sync_s = metric("parley_log_write_seconds_total").value_or(0) / *writes;
+  }
+  if (const auto clock_s = metric("parley_clock_seconds")) {
+    report.clock_ahead_s = *clock_s - std::clamp(*clock_s, asked_s, answered_s);
+  }
+  if (const auto expiry_s = metric("parley_certificate_expiry_timestamp_seconds")) {
+    report.certificate_left_s = *expiry_s - answered_s;
+  }
+  return report.version.empty() ? std::nullopt : std::optional(report);
+}
+
+NodeSeen examine(const v1::Node& node, const std::string& cluster_id, tls::Line::Time deadline) {
+  // A node that has never run has announced no addresses. Its ports are zero here.
+  const auto clients = base::parse_address(node.client_addr()).value_or(base::Address());
+  const auto peers = base::parse_address(node.peer_addr()).value_or(base::Address());
+  const auto page = base::parse_web_address(node.http_addr()).value_or(base::WebAddress()).at;
+  const auto answers = [deadline](const base::Address& at) {
+    return at.port != 0 && tls::Line::connect(at, deadline, std::chrono::seconds(1)).has_value();
+  };
+  auto peers_answer = std::async(std::launch::async, answers, peers);
+  // If only the web app's address is a loopback address, it refers to a container's published port or to a
+  // proxy on the node's machine. It cannot be probed from here.
+  const bool is_page_elsewhere = page.is_loopback() && !peers.is_loopback();
+  auto page_answers = std::async(std::launch::async, [&] { return is_page_elsewhere || answers(page); });
+  NodeSeen seen{.id = node.id(),
+                .is_voter = node.suffrage() == v1::SUFFRAGE_VOTER,
+                .is_heard = node.healthy(),
+                .report = clients.port != 0 ? report_of(clients, cluster_id, deadline) : std::nullopt};
+  if (seen.report && seen.report->certificate_left_s) {
+    auto line = tls::Line::connect(clients, deadline);
+    if (line && line->secure(tls::Context::looking(), page.host) && !line->stream().other_is_for(page.host)) {
+      seen.report->unproven_name = page.host;
+    }
+  }
+  if (seen.report && clients.is_loopback() && peers.is_loopback() && page.is_loopback()) {
+    seen.report->takes_clear = false;
+  }
+  for (const auto& [flag, at, is_open] : {std::tuple("--client", clients, seen.report.has_value()),
+                                          {"--peer", peers, peers_answer.get()},
+                                          {"--http", page, page_answers.get()}}) {
+    if (!is_open) {
+      seen.closed_ports.push_back(
+          fmt::format("{} {}", flag, at.port != 0 ? base::to_string(at) : "(not known yet)"));
+    }
+  }
+  return seen;
+}
+
+// Returns whether any account is an admin; the last admin may have deleted its account. Returns nullopt if
+// there are no accounts or the call fails.
+std::optional<bool> has_admin(client::Admin& node, std::chrono::milliseconds timeout) {
+  std::optional<bool> found;
+  v1::ListPeopleRequest request;
+  request.set_page_size(base::kMaxPageSize);
+  do {
+    const auto page = node.read<v1::ListPeopleResponse>(request, {.timeout = timeout, .stop = {}});
+    if (!page) {
+      return std::nullopt;
+    }
+    for (const v1::Person& person : page->people()) {
+      found = found == true || person.standing() == v1::STANDING_ADMIN;
+    }
+    request.set_page_token(page->next_page_token());
+  } while (found != true && !request.page_token().empty());
+  return found;
+}
+
+void print_finding(const Finding& finding, bool as_json) {
+  constexpr std::array kNames = {"ok", "warning", "wrong"};
+  const char* const health = kNames.at(static_cast<std::size_t>(finding.health));
+  if (as_json) {
+    print_line(fmt::format(R"({{"subject":"{}","health":"{}","what":{},"cure":{}}})", finding.subject, health,
+                           json_string(finding.what), json_string(finding.cure)));
+    return;
+  }
+  print_line(fmt::format("{:<9}{:<14}{}", health, finding.subject, terminal_line(finding.what)));
+  if (!finding.cure.empty()) {
+    print_line(fmt::format("{:<23}-> {}", "", finding.cure));
+  }
+}
+
+ExitCode doctor(Session& session, const std::string& data) {
+  auto admin = connect_to_local_node(session, data);
+  if (!admin) {
+    return admin.error();
+  }
+  const auto status = admin->status({.timeout = session.timeout(), .stop = {}});
+  if (!status) {
+    return session.fail(status.error());
+  }
+  if (status->cluster_id().empty()) {
+    print_finding(diagnose_newcomer(status->trouble()), session.json());
+    return ExitCode::refused;
+  }
+  const auto deadline = std::chrono::steady_clock::now() + session.timeout() / 2;
+  std::vector<std::future<NodeSeen>> looks;
+  for (const v1::Node& node : status->nodes()) {
+    looks.push_back(std::async(std::launch::async, examine, node, status->cluster_id(), deadline));
+  }
+  std::vector<NodeSeen> nodes;
+  for (auto& look : looks) {
+    nodes.push_back(look.get());
+  }
+  std::vector<Finding> findings = diagnose(nodes, status->writable());
+  if (const auto found = status->writable() ? has_admin(*admin, session.timeout() / 2) : std::nullopt) {
+    findings.push_back(diagnose_admins(*found));
+  }
+  ExitCode code = ExitCode::done;
+  for (const Finding& finding : findings) {
+    print_finding(finding, session.json());
+    code = finding.health == Health::wrong ? ExitCode::refused : code;
+  }
+  return code;
+}
+
+}  // namespace
+
+void add_doctor_command(Command& cluster) {
+  const auto data = std::make_shared<std::string>();
+  Command& command = add_command(cluster, "doctor",
+                                 "Looks at majority, ports, disks, files, clocks, certificates, versions and "
+                                 "admins, and says what to do",
+                                 "parley cluster doctor --data /var/lib/parley");
+  command.options = {data_option(*data)};
+  command.run = [data](Session& session) { return doctor(session, *data); };
+}
+
+}  // namespace parley::cli

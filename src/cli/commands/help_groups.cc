@@ -1,0 +1,39 @@
+#include "cli/commands/help_groups.h"
+
+#include <algorithm>
+#include <list>
+#include <string_view>
+#include <vector>
+
+namespace parley::cli {
+
+void group_commands(Command& program) {
+  const struct {
+    const char* title;
+    std::vector<std::string_view> names;
+  } groups[] = {{"Your account",
+                 {"register", "login", "logout", "me", "sessions", "passwd", "reset-password",
+                  "delete-account", "export"}},
+                {"Chatting", {"chat", "open", "send", "inbox", "history", "unread", "search", "watch"}},
+                {"Single messages", {"show", "edit", "react", "pin", "read", "retract", "delete"}},
+                {"Rooms and people", {"rooms", "join", "leave", "room", "people", "users"}},
+                {"Files", {"files", "get", "delete-file"}},
+                {"Running a chat", {"admin", "cluster"}},
+                {"Trying and measuring", {"demo", "bench"}}};
+  std::list<Command> ungrouped;
+  ungrouped.swap(program.commands);
+  for (const auto& group : groups) {
+    for (const std::string_view name : group.names) {
+      if (const auto found = std::ranges::find(ungrouped, name, &Command::name); found != ungrouped.end()) {
+        found->group = group.title;
+        program.commands.splice(program.commands.end(), ungrouped, found);
+      }
+    }
+  }
+  for (Command& command : ungrouped) {
+    command.group = "Other";
+  }
+  program.commands.splice(program.commands.end(), ungrouped);
+}
+
+}  // namespace parley::cli

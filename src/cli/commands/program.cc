@@ -1,0 +1,194 @@
+#include "cli/commands/program.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <csignal>
+#include <cstdio>
+#include <string_view>
+#include <vector>
+
+#include "base/os/standard_descriptors.h"
+#include "base/version.h"
+#include "cli/args/value_parsers.h"
+#include "cli/commands/help_groups.h"
+#include "cli/process/library_logs.h"
+#include "cli/terminal/output.h"
+
+namespace parley::cli {
+namespace {
+
+Taken take_profile(std::string& into, const std::string& name) {
+  if (!is_profile_name(name)) {
+    return std::unexpected("a profile's name has 1 to 32 of a-z A-Z 0-9 . _ -");
+  }
+  into = name;
+  return {};
+}
+
+void add_settings(Command& program, Settings& settings) {
+  program.options = {
+      {.name = "--servers",
+       .value = "HOST:PORT,...",
+       .about = "The nodes to talk to: any of them will do; kept at login (default 127.0.0.1:7700)",
+       .take = addresses_into(settings.servers),
+       .is_list = true},
+      {.name = "--tls",
+       .value = {},
+       .about = "The nodes speak TLS, and this system believes their certificate; kept at login",
+       .take = [&settings](const std::string& value) { return flag_into(settings.tls.emplace())(value); },
+       .may_follow_text = false},
+      {.name = "--authority",
+       .value = "FILE",
+       .about = "The nodes speak TLS, with a certificate of this authority; kept at login",
+       .take = path_into(settings.authority_file),
+       .may_follow_text = false},
+      {.name = "--profile",
+       .value = "NAME",
+       .about = "Whose session: for several accounts side by side",
+       .take = [&settings](const std::string& name) { return take_profile(settings.profile, name); }},
+      {.name = "--timeout",
+       .value = "SECONDS",
+       .about = "When to give up, and say so (default 10)",
+       .take = number_into(settings.timeout_s, 0.001, 86'400)},
+      {.name = "--json",
+       .value = {},
+       .about = "Print the API's messages as JSON, errors too; lists as one object a line",
+       .take = flag_into(settings.json)},
+      {.name = "--password-stdin",
+       .value = {},
+       .about = "Read passwords from standard input, one a line",
+       .take = flag_into(settings.password_stdin),
+       .may_follow_text = false}};
+}
+
+// Looks for --json without the parser, so that an invalid command line can also be reported as JSON.
+bool wants_json(const std::vector<std::string>& words) {
+  for (const std::string_view word : words) {
+    if (word == "--") {
+      return false;
+    }
+    if (word == "--json" || word == "--json=true") {
+      return true;
+    }
+  }
+  return false;
+}
+
+ExitCode tell_mistake(const Parsed& parsed, bool as_json) {
+  const std::string program = parsed.path.front()->name;
+  const std::string hint =
+      program + (parsed.path.size() == 1 ? " --help tells more"
+                                         : " --help and " + name_of(parsed.path) + " --help tell more");
+  if (as_json) {
+    print_error(usage_error(parsed.mistake + "; " + hint), true);
+  } else {
+    print_trouble(parsed.mistake);
+    print_aside(hint);
+  }
+  return ExitCode::usage;
+}
+
+// An operator's commands talk to the node's local socket and need no login. They must also work from cron or
+// as the service's user, where there is no readable HOME.
+ProfileUse profile_use(const Parsed& parsed) {
+  const auto data = parsed.values.find("--data");
+  const bool has_data = data != parsed.values.end() && !data->second.empty();
+  const std::string command = name_of(parsed.path);
+  if (command == "parley cluster status") {
+    // With a login, `cluster status --data` also queries the other nodes.
+    return has_data ? ProfileUse::optional : ProfileUse::required;
+  }
+  return has_data || command.starts_with("parley cluster ") ? ProfileUse::none : ProfileUse::required;
+}
+
+// Determines how the process exits after the command has returned `code`. If a signal interrupted a command
+// that changed nothing, the process terminates by that signal, so that a surrounding shell loop stops too. A
+// failure to write standard output turns success into a usage error, unless a write to the cluster succeeded.
+ExitCode end(const Session& session, ExitCode code) {
+  if (code == ExitCode::unavailable && session.interrupted_by() != 0) {
+    die_of(session.interrupted_by());
+  }
+  if (std::ferror(stdout) == 0) {
+    return code;
+  }
+  const base::Error error = usage_error("standard output cannot be written");
+  if (session.has_written()) {
+    print_done_but(error, session.json());
+    return code;
+  }
+  print_error(error, session.json());
+  return code == ExitCode::done ? ExitCode::usage : code;
+}
+
+}  // namespace
+
+Command& add_command(Command& above, const std::string& name, const std::string& about,
+                     const std::string& example) {
+  return above.commands.emplace_back(
+      Command{.name = name, .about = about, .footer = "Example:\n  " + example});
+}
+
+Option stale_option(bool& into) {
+  return {.name = "--stale",
+          .value = {},
+          .about = "From what the node has, without asking the others; says how old it is",
+          .take = flag_into(into)};
+}
+
+void add_request_id(Command& command, std::string& request_id) {
+  command.options.push_back({.name = "--request-id",
+                             .value = "UUID",
+                             .about = "Ask again for a write whose outcome was unknown: never done twice",
+                             .take = request_id_into(request_id)});
+}
+
+ExitCode run(int argc, char** argv) {
+  base::occupy_standard_files();
+  silence_libraries();
+  Settings settings;
+  Command program{.name = "parley",
+                  .about = "Chat that survives: talks to any living node of a Parley cluster.",
+                  .footer =
+                      "Results go to standard output, trouble to standard error.\n"
+                      "Exit codes: 0 done, 1 refused, 2 usage, 3 unavailable, 4 outcome unknown.\n"
+                      "`parley COMMAND --help` or `parley help COMMAND` tells more about one command."};
+  add_settings(program, settings);
+  add_account_commands(program);
+  add_message_commands(program);
+  add_change_commands(program);
+  add_file_commands(program);
+  add_room_commands(program);
+  add_people_commands(program);
+  add_watch_command(program);
+  add_chat_command(program);
+  add_export_command(program);
+  add_admin_commands(program);
+  add_cluster_commands(program);
+  add_open_command(program);
+  add_bench_command(program);
+  add_demo_command(program);
+  group_commands(program);
+  const std::vector<std::string> words(argv + 1, argv + std::max(argc, 1));
+  const Parsed parsed = parse(program, words);
+  switch (parsed.wish) {
+    case Wish::help:
+      fmt::print("{}", help_of(parsed.path));
+      return ExitCode::done;
+    case Wish::version:
+      print_line(fmt::format("parley {}", base::version()));
+      return ExitCode::done;
+    case Wish::mistake:
+      return tell_mistake(parsed, wants_json(words));
+    case Wish::run:
+      break;
+  }
+  auto session = Session::open(settings, profile_use(parsed));
+  if (!session) {
+    print_error(session.error(), settings.json);
+    return exit_code_of(session.error());
+  }
+  return end(*session, parsed.path.back()->run(*session));
+}
+
+}  // namespace parley::cli

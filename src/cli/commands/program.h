@@ -1,0 +1,45 @@
+// The `parley` program: builds the tree of commands, parses the command line and runs the selected command.
+// Also declares the helpers with which each *_command(s).cc file registers its commands.
+//
+// Used only on the main thread.
+#pragma once
+
+#include <string>
+
+#include "cli/args/command_line.h"
+#include "cli/context/cli_context.h"
+
+namespace parley::cli {
+
+// Each of these functions adds one or more top-level commands to the program.
+void add_account_commands(Command& program);
+void add_message_commands(Command& program);
+void add_change_commands(Command& program);
+void add_file_commands(Command& program);
+void add_room_commands(Command& program);
+void add_people_commands(Command& program);
+void add_watch_command(Command& program);
+void add_chat_command(Command& program);
+void add_admin_commands(Command& program);
+void add_cluster_commands(Command& program);
+void add_export_command(Command& program);
+void add_open_command(Command& program);
+void add_bench_command(Command& program);
+void add_demo_command(Command& program);
+// Each of these functions adds subcommands to `parley cluster`.
+void add_doctor_command(Command& cluster);
+void add_backup_command(Command& cluster);
+void add_tls_commands(Command& cluster);
+
+// Adds a subcommand to `parent` and returns it. `example` appears at the end of the subcommand's help.
+Command& add_command(Command& above, const std::string& name, const std::string& about,
+                     const std::string& example);
+// Returns the --stale option, with which a command makes stale reads.
+[[nodiscard]] Option stale_option(bool& into);
+// Adds the --request-id option, with which a user retries a write whose outcome was unknown.
+void add_request_id(Command& command, std::string& request_id);
+
+// Runs the program and returns its exit code.
+[[nodiscard]] ExitCode run(int argc, char** argv);
+
+}  // namespace parley::cli

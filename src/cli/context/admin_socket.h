@@ -1,0 +1,20 @@
+// Connects an operator's command to the admin socket of the node on this machine.
+#pragma once
+
+#include <expected>
+#include <string>
+
+#include "cli/args/command_line.h"
+#include "cli/context/cli_context.h"
+#include "client/admin_client.h"
+
+namespace parley::cli {
+
+// Returns the --data option, which names the node's data folder.
+[[nodiscard]] Option data_option(std::string& into);
+// `data` is the node's data folder; empty means parleyd's default. On failure, prints the error and returns
+// the exit code.
+[[nodiscard]] std::expected<client::Admin, ExitCode> connect_to_local_node(const Session& session,
+                                                                           const std::string& data);
+
+}  // namespace parley::cli

@@ -1,0 +1,128 @@
+// CliContext holds what every command needs during one run of `parley`: the global options, the profile and
+// the client. It also prints errors and outcomes, and turns them into exit codes.
+//
+// Used only on the main thread.
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <variant>
+#include <vector>
+
+#include "cli/context/password_prompt.h"
+#include "cli/context/profile.h"
+#include "cli/process/exit_code.h"
+#include "cli/process/interrupt_handler.h"
+#include "cli/terminal/output.h"
+#include "cli/terminal/progress.h"
+#include "client/client.h"
+
+namespace parley::cli {
+
+// The global options, which every command accepts.
+struct Settings {
+  std::vector<std::string> servers;  // Already validated as HOST:PORT.
+  std::string profile = "default";
+  double timeout_s = 10;
+  bool json = false;
+  bool password_stdin = false;
+  std::optional<bool> tls;  // If empty, the profile's setting applies.
+  std::string authority_file;
+};
+
+// Whether a command needs the profile.
+enum class ProfileUse : std::uint8_t {
+  required,
+  optional,  // A profile that cannot be read is treated as empty.
+  none,
+};
+
+class Session {
+ public:
+  // Loads the profile and the TLS settings. An error names the file or environment variable that is wrong.
+  [[nodiscard]] static base::Result<Session> open(Settings settings, ProfileUse use);
+
+  [[nodiscard]] bool json() const { return settings_.json; }
+  [[nodiscard]] std::chrono::milliseconds timeout() const;
+  [[nodiscard]] PasswordFrom password_from() const;
+  [[nodiscard]] const Profile& profile() const { return profile_; }
+  // Returns the servers from the command line, or else from the profile, or else the default server.
+  [[nodiscard]] std::vector<std::string> servers() const;
+  // Returns the client, which is created on first use from client_options().
+  [[nodiscard]] client::Client& client();
+  [[nodiscard]] client::ClientOptions client_options() const;
+
+  // Returns "parley" with the profile, server and TLS options of this run, for messages that suggest a
+  // command.
+  [[nodiscard]] std::string program() const;
+
+  // Returns true if the profile has a usable token. Otherwise prints an error and returns false.
+  [[nodiscard]] bool is_logged_in() const;
+  // Checks that the profile folder is writable. Call this before prompting the user for a password.
+  [[nodiscard]] base::Result<void> can_remember() const;
+  // Reserves disk space for the updated profile. Call this before the write, so that a full disk makes the
+  // command fail without any effect.
+  [[nodiscard]] base::Result<ProfileRoom> make_room() const;
+  // Saves a new session in the profile, together with the current servers and TLS settings.
+  [[nodiscard]] base::Result<void> remember(ProfileRoom& room, const v1::Account& account,
+                                            const std::string& token);
+  // Removes the session from the profile.
+  [[nodiscard]] base::Result<void> forget(ProfileRoom& room);
+  // Prints an error from save_login() or clear_login(). Call this after finish_write(), so that the message
+  // can say whether the write itself succeeded.
+  void tell_not_kept(const base::Error& error) const;
+
+  // Returns options for a call that reports its retries to `progress` and is cancelled by an interrupt.
+  // `progress` must outlive the call.
+  [[nodiscard]] client::CallOptions call(Progress& progress);
+  // True once finish_write() has seen a successful write.
+  [[nodiscard]] bool has_written() const { return has_written_; }
+  // Returns the signal that interrupted the last call, or zero.
+  [[nodiscard]] int interrupted_by() const { return interrupted_by_ ? interrupted_by_->load() : 0; }
+
+  // These print an error or an unknown outcome, as text or as JSON, and return the matching exit code.
+  ExitCode fail(const base::Error& failure) const;
+  ExitCode fail_usage(const std::string& what) const;
+  ExitCode unknown(const client::Unknown& unknown) const;
+
+  // Reports the outcome of a write and returns the exit code. On success, `on_done(response)` prints the
+  // result. With --json, the response is printed instead.
+  template <class Answer, class OnDone>
+  ExitCode finish(const client::WriteOutcome<Answer>& outcome, const OnDone& on_done) {
+    if (const auto* const refused = std::get_if<client::Refused>(&outcome)) {
+      return fail(refused->error);
+    }
+    if (const auto* const lost = std::get_if<client::Unknown>(&outcome)) {
+      return unknown(*lost);
+    }
+    const Answer& answer = std::get<client::Done<Answer>>(outcome).answer;
+    has_written_ = true;
+    if (json()) {
+      print_line(to_json(answer));
+    } else {
+      on_done(answer);
+    }
+    return ExitCode::done;
+  }
+
+ private:
+  Session(Settings settings, ProfileStore store, Profile profile)
+      : settings_(std::move(settings)), store_(std::move(store)), profile_(std::move(profile)) {}
+  // Replaces the error's message with "interrupted" if a signal cancelled the call.
+  [[nodiscard]] base::Error to_tell(base::Error error) const;
+
+  Settings settings_;
+  ProfileStore store_;
+  Profile profile_;
+  std::optional<tls::Trust> tls_;
+  std::unique_ptr<client::Client> client_;
+  Interruption::Signal interrupted_by_;
+  bool has_written_ = false;
+};
+
+}  // namespace parley::cli

@@ -1,0 +1,49 @@
+// Script schedules the actions of `parley demo --auto`. Each action becomes due once the cluster has been
+// stable for a while after the previous action. The caller passes in the time.
+#pragma once
+
+#include <chrono>
+#include <cstddef>
+#include <expected>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "cli/demo/ack_times.h"
+#include "cli/demo/action_runner.h"
+
+namespace parley::demo {
+
+// Kills two of the five nodes, freezes one and cuts one off, with a recovery after each step, and then
+// restarts all nodes.
+inline constexpr const char* kWholeScript = "lkbbfbcbs";
+
+class Script {
+ public:
+  // `keys` holds one key per action, as the user would press it. A final quit is added automatically. Fails
+  // if a key is not a valid action.
+  [[nodiscard]] static std::expected<Script, std::string> parse(const std::string& keys,
+                                                                std::chrono::milliseconds pause);
+
+  // Returns the action that is due, if any. `is_stable` means that writes are being acknowledged and that no
+  // node is restarting or joining.
+  [[nodiscard]] std::optional<Act> due(Time now, bool is_calm);
+  // Advances to the next action. Until this is called, the current action stays due.
+  void done(Time now);
+  // True if the current action has been due for so long that it should be skipped. An example is bring_back
+  // while no node is down.
+  [[nodiscard]] bool is_hopeless(Time now) const;
+  // Returns the upcoming action for display, or nullopt if the script has ended.
+  [[nodiscard]] std::optional<Act> next() const;
+
+ private:
+  Script(std::vector<Act> acts, std::chrono::milliseconds pause) : acts_(std::move(acts)), pause_(pause) {}
+  std::vector<Act> acts_;
+  std::chrono::milliseconds pause_;
+  std::size_t at_ = 0;
+  std::optional<Time> last_;  // When the last action was performed, or else when the script began.
+  std::optional<Time> calm_since_;
+  std::optional<Time> due_since_;
+};
+
+}  // namespace parley::demo

@@ -1,0 +1,79 @@
+// Dashboard is a plain value with everything that one frame of the demo's screen shows. The functions here
+// lay it out as styled lines, and do not access the terminal.
+#pragma once
+
+#include <chrono>
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "cli/demo/local_cluster.h"
+#include "cli/demo/status_poller.h"
+#include "cli/demo/styled_line.h"
+#include "cli/demo/voter_tracker.h"
+#include "cli/demo/write_history.h"
+
+namespace parley::demo {
+
+struct NodeRow {
+  int node = 0;
+  Condition condition = Condition::runs;
+  Standing standing = Standing::voter;
+  std::optional<NodeStatus> status;
+  std::string page;
+  bool is_leader = false;
+  bool is_chosen = false;
+};
+
+struct ChartMark {
+  std::int64_t column = 0;  // A column number from column_of().
+  std::string text;
+  bool is_fault = false;
+};
+
+struct StoryLine {
+  std::chrono::milliseconds age{};  // The time from the start of the demo to the event.
+  std::string text;
+  // For a fault, the longest gap between acknowledgements around it.
+  std::optional<std::chrono::milliseconds> silence;
+};
+
+struct Picture {
+  std::string title;
+  std::chrono::seconds age{};
+  std::vector<NodeRow> rows;
+  std::vector<std::uint32_t> columns;  // Acknowledged writes per chart column, oldest first.
+  std::int64_t newest_column = 0;      // The column_of() number of the last element of `columns`.
+  std::uint32_t usual_column = 10;     // The expected count per column while there is no fault.
+  std::vector<ChartMark> marks;
+  Counts counts;
+  std::size_t last_second = 0;
+  std::string last_words;
+  std::vector<StoryLine> story;  // Oldest first.
+  std::string banner;            // The status line below the table of nodes. May be empty.
+  bool banner_is_bad = false;
+  std::string hint;  // Shown instead of the list of keys, unless it is empty.
+};
+
+struct ScreenSize {
+  std::size_t columns = 80;
+  std::size_t rows = 24;
+};
+
+// Returns how many columns of the strip chart fit on the screen.
+[[nodiscard]] std::size_t chart_width(const ScreenSize& size);
+
+// Returns the lines of the screen, at most `size.rows` of them. The lines contain no line breaks.
+[[nodiscard]] std::vector<StyledLine> lay_out(const Picture& picture, const ScreenSize& size);
+
+// Returns a one-line summary, for output that is not a terminal.
+[[nodiscard]] std::string one_line(const Picture& picture);
+
+// Formats a number as "1,234,567".
+[[nodiscard]] std::string grouped(std::uint64_t number);
+[[nodiscard]] std::string clock_text(std::chrono::milliseconds age);  // For example "01:05".
+[[nodiscard]] std::string story_text(const StoryLine& line);
+
+}  // namespace parley::demo

@@ -1,0 +1,33 @@
+// `parley demo` runs five local nodes and two simulated users who exchange messages, while the user or a
+// script injects faults. At the end it verifies that no message was lost or duplicated.
+//
+// Data flows in one direction:
+// 1. Keys and the script trigger actions, which ActionRunner applies to the LocalCluster.
+// 2. Workload's threads record writes in WriteHistory and AckTimes, and StatusPoller's threads collect the
+// nodes' statuses.
+// 3. Ten times a second, the main thread combines all of this into a Dashboard, lays it out and draws it.
+#pragma once
+
+#include <filesystem>
+#include <string>
+
+#include "cli/process/exit_code.h"
+
+namespace parley::demo {
+
+struct DemoOptions {
+  std::filesystem::path program;  // The path of parleyd.
+  std::filesystem::path data;     // If empty, a temporary folder is used.
+  bool is_auto = false;
+  std::string script;  // The keys that --auto presses.
+  double pause_s = 4;  // The pause between two actions of the script.
+  double rate_per_s = 100;
+  bool namespaces = false;
+  bool json = false;  // Print only the final counts, as one JSON object.
+};
+
+// Returns `done` if all checks pass, and `refused` if a check fails or a node exited unexpectedly. Returns
+// `unavailable` if the messages could not be verified, and `usage` if the demo cannot run on this machine.
+[[nodiscard]] cli::ExitCode run_demo(const DemoOptions& options);
+
+}  // namespace parley::demo

@@ -1,0 +1,40 @@
+// Screen controls the terminal while the demo runs. It switches to the alternate screen, turns off echo and
+// reads single key presses. The terminal is restored by the destructor, and also if the program crashes.
+//
+// Only one Screen may exist at a time. Used only on the main thread.
+#pragma once
+
+#include <termios.h>
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "cli/demo/dashboard.h"
+#include "cli/demo/styled_line.h"
+
+namespace parley::demo {
+
+class Screen {
+ public:
+  // Requires is_supported().
+  Screen();
+  ~Screen();
+  Screen(const Screen&) = delete;
+  Screen& operator=(const Screen&) = delete;
+
+  [[nodiscard]] static bool is_possible();
+  [[nodiscard]] static ScreenSize size();
+  // Replaces the content of the screen, in a single write.
+  void draw(const std::vector<StyledLine>& lines, const ScreenSize& size);
+  // Returns the next key that was pressed, or nullopt if there is none. Does not block.
+  [[nodiscard]] std::optional<char> key();
+
+ private:
+  termios before_{};
+  bool color_;
+  std::string shown_;
+  ScreenSize shown_size_{.columns = 0, .rows = 0};
+};
+
+}  // namespace parley::demo

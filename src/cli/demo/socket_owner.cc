@@ -1,0 +1,146 @@
+#include "cli/demo/socket_owner.h"
+
+#include <arpa/inet.h>
+#include <fmt/format.h>
+#include <linux/inet_diag.h>
+#include <linux/netlink.h>
+#include <linux/sock_diag.h>
+#include <netinet/in.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+#include <array>
+#include <cerrno>
+#include <cstdint>
+#include <filesystem>
+#include <fstream>
+#include <sstream>
+#include <string>
+#include <system_error>
+
+namespace parley::demo {
+namespace {
+
+struct Ends {
+  sockaddr_in own{};
+  sockaddr_in other{};
+};
+
+std::optional<Ends> ends_of(int accepted) {
+  Ends ends;
+  socklen_t own_size = sizeof(ends.own);
+  socklen_t other_size = sizeof(ends.other);
+  if (::getsockname(accepted, reinterpret_cast<sockaddr*>(&ends.own), &own_size) != 0 ||
+      ::getpeername(accepted, reinterpret_cast<sockaddr*>(&ends.other), &other_size) != 0) {
+    return std::nullopt;
+  }
+  return ends;
+}
+
+// Looks up the inode of the socket at the other end through netlink (sock_diag). Returns zero if that socket
+// no longer exists, and nullopt if the kernel does not support the query.
+std::optional<std::uint32_t> asked_inode(const Ends& ends) {
+  struct {
+    nlmsghdr header{};
+    inet_diag_req_v2 wanted{};
+  } question;
+  question.header.nlmsg_len = sizeof(question);
+  question.header.nlmsg_type = SOCK_DIAG_BY_FAMILY;
+  question.header.nlmsg_flags = NLM_F_REQUEST;
+  question.wanted.sdiag_family = AF_INET;
+  question.wanted.sdiag_protocol = IPPROTO_TCP;
+  question.wanted.idiag_states = ~0U;
+  question.wanted.id.idiag_sport = ends.other.sin_port;
+  question.wanted.id.idiag_dport = ends.own.sin_port;
+  question.wanted.id.idiag_src[0] = ends.other.sin_addr.s_addr;
+  question.wanted.id.idiag_dst[0] = ends.own.sin_addr.s_addr;
+  question.wanted.id.idiag_cookie[0] = INET_DIAG_NOCOOKIE;
+  question.wanted.id.idiag_cookie[1] = INET_DIAG_NOCOOKIE;
+  struct {
+    nlmsghdr header{};
+    union {
+      inet_diag_msg found{};
+      nlmsgerr error;
+    };
+    std::array<char, 1024> more{};
+  } answer;
+  const int kernel = ::socket(AF_NETLINK, SOCK_DGRAM | SOCK_CLOEXEC, NETLINK_SOCK_DIAG);
+  const bool is_asked = kernel >= 0 && ::send(kernel, &question, sizeof(question), 0) == sizeof(question);
+  const ssize_t got = is_asked ? ::recv(kernel, &answer, sizeof(answer), MSG_DONTWAIT) : -1;
+  if (kernel >= 0) {
+    ::close(kernel);
+  }
+  if (got >= static_cast<ssize_t>(sizeof(nlmsghdr) + sizeof(inet_diag_msg)) &&
+      answer.header.nlmsg_type == SOCK_DIAG_BY_FAMILY) {
+    return answer.found.idiag_inode;
+  }
+  const bool is_gone = got >= static_cast<ssize_t>(sizeof(nlmsghdr) + sizeof(nlmsgerr)) &&
+                       answer.header.nlmsg_type == NLMSG_ERROR && answer.error.error == -ENOENT;
+  return is_gone ? std::optional(0U) : std::nullopt;
+}
+
+// The fallback for inode_from_netlink(). It scans the kernel's list of all sockets, which is slow if there
+// are many. A dual-stack socket is listed in tcp6. Each line has the form "sl local_address rem_address st
+// tx:rx tr:tm retrnsmt uid timeout inode ...".
+std::optional<std::string> listed_inode(const Ends& ends) {
+  const std::string local_end = fmt::format(":{:04X}", ntohs(ends.other.sin_port));
+  const std::string remote_end = fmt::format(":{:04X}", ntohs(ends.own.sin_port));
+  for (const char* const table : {"/proc/net/tcp", "/proc/net/tcp6"}) {
+    std::ifstream file(table);
+    std::string line;
+    while (std::getline(file, line)) {
+      std::istringstream words(line);
+      std::string number;
+      std::string local;
+      std::string remote;
+      words >> number >> local >> remote;
+      if (!local.ends_with(local_end) || !remote.ends_with(remote_end)) {
+        continue;
+      }
+      std::string word;
+      for (int i = 0; i < 7; ++i) {
+        words >> word;
+      }
+      if (!word.empty() && word != "0") {
+        return word;
+      }
+    }
+  }
+  return std::nullopt;
+}
+
+bool holds(pid_t process, const std::string& socket) {
+  std::error_code error;
+  const std::string folder = fmt::format("/proc/{}/fd", process);
+  for (std::filesystem::directory_iterator file(folder, error), end; !error && file != end;
+       file.increment(error)) {
+    std::error_code gone;
+    if (std::filesystem::read_symlink(file->path(), gone).string() == socket) {
+      return true;
+    }
+  }
+  return false;
+}
+
+}  // namespace
+
+std::optional<pid_t> owner_of_other_end(int accepted, std::span<const pid_t> candidates) {
+  const auto ends = ends_of(accepted);
+  if (!ends) {
+    return std::nullopt;
+  }
+  const auto asked = asked_inode(*ends);
+  const auto inode = asked ? std::optional(std::to_string(*asked)) : listed_inode(*ends);
+  if (!inode || inode == "0") {
+    return std::nullopt;
+  }
+  const std::string socket = fmt::format("socket:[{}]", *inode);
+  for (const pid_t process : candidates) {
+    if (holds(process, socket)) {
+      return process;
+    }
+  }
+  return std::nullopt;
+}
+
+}  // namespace parley::demo

@@ -1,0 +1,99 @@
+#include "cli/demo/status_poller.h"
+
+#include <condition_variable>
+#include <utility>
+
+#include "client/client.h"
+
+namespace parley::demo {
+namespace {
+
+constexpr std::chrono::milliseconds kEvery{200};
+constexpr std::chrono::milliseconds kPatience{400};
+
+NodeStatus convert(const v1::GetStatusResponse& answer) {
+  Members members{.term = answer.term(), .votes = {}};
+  for (const v1::Node& node : answer.nodes()) {
+    members.votes[static_cast<int>(node.id())] = node.suffrage() == v1::SUFFRAGE_VOTER;
+  }
+  return {.role = answer.role() == v1::ROLE_LEADER      ? Role::leader
+                  : answer.role() == v1::ROLE_CANDIDATE ? Role::candidate
+                                                        : Role::follower,
+          .term = answer.term(),
+          .commit_index = answer.commit_index(),
+          .applied_index = answer.applied_index(),
+          .writable = answer.writable(),
+          .members = std::move(members)};
+}
+
+}  // namespace
+
+int leader_of(const Statuses& statuses) {
+  int leader = 0;
+  std::uint64_t term = 0;
+  for (std::size_t node = 0; node < statuses.size(); ++node) {
+    const auto& status = statuses[node];
+    if (status && status->role == Role::leader && status->term > term) {
+      term = status->term;
+      leader = static_cast<int>(node) + 1;
+    }
+  }
+  return leader;
+}
+
+Members members_of(const Statuses& statuses) {
+  const int leader = leader_of(statuses);
+  return leader == 0 ? Members{} : statuses[static_cast<std::size_t>(leader - 1)]->members;
+}
+
+StatusPoller::StatusPoller(const std::vector<base::Address>& nodes, std::string token)
+    : token_(std::move(token)) {
+  for (const base::Address& node : nodes) {
+    add(node);
+  }
+}
+
+void StatusPoller::add(const base::Address& node) {
+  const std::size_t at = threads_.size();
+  {
+    const std::scoped_lock lock(mutex_);
+    latest_.emplace_back();
+  }
+  threads_.emplace_back([this, at, node](const std::stop_token& stop) { ask(at, node, stop); });
+}
+
+StatusPoller::~StatusPoller() {
+  for (std::jthread& thread : threads_) {
+    thread.request_stop();
+  }
+  threads_.clear();
+}
+
+Statuses StatusPoller::latest() const {
+  const std::scoped_lock lock(mutex_);
+  return latest_;
+}
+
+void StatusPoller::ask(std::size_t node, const base::Address& address, const std::stop_token& stop) {
+  client::ClientOptions options;
+  options.servers = {address};
+  options.token = token_;
+  options.connect_timeout = kPatience;
+  client::Client client(std::move(options));
+  std::mutex own;
+  std::condition_variable_any nobody;
+  while (!stop.stop_requested()) {
+    const auto answer = client.get_status({}, {.timeout = kPatience, .stop = stop});
+    {
+      const std::scoped_lock lock(mutex_);
+      latest_[node] = answer ? std::optional(convert(*answer)) : std::nullopt;
+    }
+    // All threads poll at the same multiples of the interval, so that the nodes' log positions are
+    // comparable.
+    const Time now = std::chrono::steady_clock::now();
+    std::unique_lock lock(own);
+    nobody.wait_until(lock, stop, now + kEvery - now.time_since_epoch() % kEvery, [] { return false; });
+  }
+}
+
+}  // namespace parley::demo

@@ -1,0 +1,41 @@
+// Runs a write that refers to local files, such as a message with attachments: uploads the files first, and
+// deletes them again if the write fails.
+//
+// Used only on the main thread.
+#pragma once
+
+#include <functional>
+#include <string>
+#include <vector>
+
+#include "cli/context/rpc_helper.h"
+
+namespace parley::cli {
+
+struct UploadWords {
+  std::vector<std::string> paths;
+  std::optional<std::string> name;  // Overrides the file's name. Set only if there is one file.
+  std::string request_id;           // The value of --request-id. Empty if the user gave none.
+  bool is_portrait = false;         // The file is the picture of an account or a room.
+};
+// The uploaded files, and the request id that the write must use. The uploads' request ids are derived from
+// the write's, so a retry with the same --request-id gets the same file ids.
+struct Uploaded {
+  std::vector<std::uint64_t> ids;
+  std::string request_id;
+};
+
+// Uploads the files and then calls `write`. If the command fails, the files are deleted, unless the write's
+// outcome is unknown or the user gave a request id. In those cases a retry may still need the files.
+ExitCode with_uploads(Errand& errand, const UploadWords& typed,
+                      const std::function<ExitCode(const Uploaded&)>& write);
+
+// Sets the picture of a room, or of the caller's account if `room_id` is zero. An empty `path` removes the
+// picture.
+ExitCode set_picture(Errand& errand, std::uint64_t room_id, const std::string& path,
+                     const std::string& request_id);
+
+// Returns a progress text such as "report.pdf: 40% of 12 MB".
+[[nodiscard]] std::string transfer_line(const v1::File& file, std::uint64_t done_bytes);
+
+}  // namespace parley::cli

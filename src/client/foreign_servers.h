@@ -1,0 +1,36 @@
+// ForeignServers records which of the configured servers are foreign. A foreign server can never serve this
+// client: it is either not a client port (a peer port, for example) or a node of another cluster. A call or
+// watch moves on to the other servers, and treats a foreign server's error as final only once all servers are
+// foreign.
+//
+// Each call and each watch has its own instance. Not thread-safe. Internal to the client library.
+#pragma once
+
+#include <cstddef>
+#include <map>
+
+#include "base/error.h"
+#include "client/attempt_error.h"
+
+namespace parley::client {
+
+class Strangers {
+ public:
+  explicit Strangers(std::size_t servers) : servers_(servers) {}
+
+  // Records a failed attempt at `server`, replacing any earlier record of that server.
+  void note(std::size_t server, const AttemptError& attempt);
+
+  [[nodiscard]] bool are_all() const { return found_.size() == servers_; }
+  // Returns the error of `server` if that server is foreign, and null otherwise.
+  [[nodiscard]] const base::Error* find(std::size_t server) const;
+  // Returns the error to report when all servers are foreign. An error from a node of another cluster is
+  // preferred to the error for a wrong port.
+  [[nodiscard]] AttemptError answer() const;
+
+ private:
+  std::size_t servers_;
+  std::map<std::size_t, base::Error> found_;
+};
+
+}  // namespace parley::client

@@ -1,0 +1,94 @@
+#include "client/write_outcome_tracker.h"
+
+#include "base/limits.h"
+
+namespace parley::client {
+
+bool is_worth_another_attempt(const AttemptError& attempt) {
+  using enum base::Code;
+  if (attempt.reached == Reached::no || attempt.is_stranger) {
+    return true;
+  }
+  switch (attempt.error.code) {
+    case unavailable:
+    case deadline_exceeded:
+    case aborted:
+    case cancelled:
+    case internal:
+    case unknown:
+      return true;
+    case resource_exhausted:
+      // Overload is temporary. An error that names a field is about the request itself, and a full disk stays
+      // full until someone frees space, so neither is retried.
+      return attempt.reached == Reached::answered && attempt.error.field.empty() &&
+             attempt.error.reason != "DISK_FULL";
+    default:
+      return false;
+  }
+}
+
+// Returns true if the log rejected the id as forgotten only because this call generated it with a clock that
+// is far behind. Such a write was certainly not executed, so it is safe to retry under a new id.
+//
+// The id is new, so only this call can have used it. The node may still have forwarded the write twice, for
+// example after a change of leader. If the first copy had been executed, the second would have found its
+// stored result, because that lookup precedes every refusal and results are kept for 24 hours of cluster
+// time. The one exception is the moment at which the number of stored results reaches its limit, when the
+// result with the oldest id can be dropped at once. A node that forwarded a write twice therefore omits the
+// position from this error, and is_final() is false.
+bool WriteProgress::was_too_old_when_made(const base::Error& error) const {
+  return own_id_unix_ms_ && error.reason == "REQUEST_ID_FORGOTTEN" && error.is_final() &&
+         *own_id_unix_ms_ < error.server_time_unix_ms - base::kResultLifetime_ms;
+}
+
+Next WriteProgress::on_id_of_another(const base::Error& error) {
+  unknown_ = false;
+  error_ = error;
+  error_.outcome = base::Outcome::refused;
+  return Next::stop;
+}
+
+Next WriteProgress::on_error(const AttemptError& attempt) {
+  const base::Error& error = attempt.error;
+  if (!unknown_ && may_change_id() && was_too_old_when_made(error)) {
+    error_ = error;
+    error_.outcome = base::Outcome::refused;
+    id_was_changed_ = true;
+    return Next::again_with_new_id;
+  }
+  if (error.is_final() && error.outcome == base::Outcome::refused) {
+    unknown_ = false;
+    error_ = error;
+  } else if (attempt.reached == Reached::maybe ||
+             (attempt.reached == Reached::answered && error.outcome == base::Outcome::unknown)) {
+    unknown_ = true;
+    error_ = error;
+    error_.outcome = base::Outcome::unknown;
+  } else {
+    // Only this attempt was refused. If an earlier attempt's outcome is unknown, the write's stays unknown.
+    error_ = error;
+    error_.outcome = unknown_ ? base::Outcome::unknown : base::Outcome::refused;
+  }
+
+  const bool clock_was_wrong =
+      error.code == base::Code::failed_precondition && error.server_time_unix_ms != 0;
+  if (clock_was_wrong) {
+    if (unknown_ || !may_change_id()) {
+      return Next::stop;
+    }
+    id_was_changed_ = true;
+    return Next::again_with_new_id;
+  }
+  if (error.is_final()) {
+    return Next::stop;
+  }
+  if (is_worth_another_attempt(attempt)) {
+    return Next::again;
+  }
+  // The error is not retryable. Retry anyway if a node responded and the outcome is unknown: the earlier
+  // attempt may still be in flight, and a later response may carry the log's decision. If the error did not
+  // come from a Parley node, a retry would not help.
+  return unknown_ && attempt.reached == Reached::answered ? Next::again : Next::stop;
+}
+
+}  // namespace parley::client

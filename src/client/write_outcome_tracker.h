@@ -1,0 +1,51 @@
+// WriteOutcomeTracker derives the outcome of a write from the errors of its attempts, and decides whether to
+// retry (rule 6). It keeps two invariants:
+//
+// 1. Once an attempt's outcome is unknown, a later refusal makes the write's outcome known only if the
+//    refusal has a log position, or if the request id belongs to another request.
+// 2. The request id is replaced only if it is certain that nothing was executed under the old id.
+//
+// Each call has its own instance. Passive and not thread-safe.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+
+#include "client/attempt_error.h"
+
+namespace parley::client {
+
+enum class Next : std::uint8_t {
+  stop,               // The error is final, or a retry could not resolve the outcome.
+  again,              // Retry with the same request id.
+  again_with_new_id,  // The local clock is wrong. Make a new id from `error().server_time_unix_ms`.
+};
+
+class WriteProgress {
+ public:
+  // `previously_unknown` is true if an earlier call with this request id ended as Unknown. If this call
+  // generated the request id itself, `own_id_unix_ms` is the time in that id. It is nullopt if the caller
+  // supplied the id, which then must not be replaced.
+  WriteProgress(bool unknown_before, std::optional<std::int64_t> own_id_unix_ms)
+      : unknown_(unknown_before), own_id_unix_ms_(own_id_unix_ms) {}
+
+  [[nodiscard]] Next on_error(const AttemptError& attempt);
+  // Handles REQUEST_ID_REUSED. A different request already has this id, so this write was never executed and
+  // never will be.
+  [[nodiscard]] Next on_id_of_another(const base::Error& error);
+
+  [[nodiscard]] bool is_unknown() const { return unknown_; }
+  // Returns the latest error, with its outcome set to the outcome of the write as a whole.
+  [[nodiscard]] const base::Error& error() const { return error_; }
+
+ private:
+  [[nodiscard]] bool may_change_id() const { return own_id_unix_ms_ && !id_was_changed_; }
+  [[nodiscard]] bool was_too_old_when_made(const base::Error& error) const;
+
+  bool unknown_;
+  std::optional<std::int64_t> own_id_unix_ms_;
+  bool id_was_changed_ = false;
+  base::Error error_;
+};
+
+}  // namespace parley::client

@@ -1,0 +1,61 @@
+// Http1Parser incrementally parses one HTTP/1.1 request into a Request, and enforces the size limits. It is
+// the only user of Boost.Beast's parser. Not thread-safe.
+#pragma once
+
+#include <cstddef>
+#include <expected>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "gateway/http/http_message.h"
+
+namespace parley::gateway {
+
+struct RequestLimits {
+  std::size_t max_header_bytes = 0;
+  std::size_t max_body_bytes = 0;
+};
+
+class RequestReader {
+ public:
+  explicit RequestReader(const RequestLimits& limits);
+  ~RequestReader();
+  RequestReader(const RequestReader&) = delete;
+  RequestReader& operator=(const RequestReader&) = delete;
+
+  // The response to send for an invalid request. The connection cannot be used for further requests.
+  struct Refusal {
+    unsigned status = 400;
+    std::string words;
+    std::optional<std::size_t> body_bytes;  // The Content-Length, if the request is rejected as too large.
+  };
+  struct Progress {
+    std::size_t consumed_bytes = 0;  // The caller must pass the remaining bytes again, with more appended.
+    bool is_done = false;
+    std::optional<Refusal> refusal;
+  };
+  [[nodiscard]] Progress feed(std::string_view bytes);
+
+  // Returns true once all headers have been parsed.
+  [[nodiscard]] bool has_header() const;
+  // Returns true, at most once, if the client is waiting for "100 Continue" before it sends the body.
+  [[nodiscard]] bool take_expectation();
+  // Returns true if the headers announce a body. Requires has_header().
+  [[nodiscard]] bool announces_body() const;
+  // Returns the number of body bytes received so far.
+  [[nodiscard]] std::size_t body_bytes() const;
+
+  // Returns the request, or an error if its version, target or headers are invalid. Must be called only once,
+  // after feed() has reported `is_done`.
+  [[nodiscard]] std::expected<Request, Refusal> take();
+
+ private:
+  struct Parser;
+  std::unique_ptr<Parser> parser_;
+  RequestLimits limits_;
+  bool expectation_taken_ = false;
+};
+
+}  // namespace parley::gateway

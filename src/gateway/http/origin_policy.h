@@ -1,0 +1,54 @@
+// OriginPolicy protects the node against pages from other web sites (docs/api.md). It checks the Host header,
+// to reject a foreign name that an attacker has pointed at this node (DNS rebinding). It also checks the
+// Origin header, to reject calls from pages that the cluster did not serve. Not thread-safe.
+#pragma once
+
+#include <cstdint>
+#include <set>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/net/web_address.h"
+#include "gateway/http/http_message.h"
+
+namespace parley::gateway {
+
+class Origins {
+ public:
+  // `own_addresses` are the addresses on which this node listens and the address that it advertises.
+  explicit Origins(std::vector<base::WebAddress> own);
+
+  // Replaces the HTTP addresses of the cluster's members. Addresses that do not parse are ignored.
+  void set_members(const std::vector<std::string>& http_addresses);
+
+  enum class Verdict : std::uint8_t { welcome, foreign_host, foreign_origin };
+  [[nodiscard]] Verdict judge(const Request& request) const;
+
+  // Returns true if a Host header is safe from DNS rebinding. This holds for an IP address, for a name
+  // without a dot (which cannot be registered on the Internet), and for the name of a cluster member. The
+  // port is ignored, because a tunnel or proxy may change it.
+  [[nodiscard]] bool is_own_host(std::string_view host) const;
+
+  // Returns true if an Origin header matches the request's `host` or the address of a cluster member. Only
+  // these origins get CORS headers.
+  [[nodiscard]] bool is_own_origin(std::string_view origin, std::string_view host) const;
+
+  // Returns the connect-src list for the web app's Content-Security-Policy: 'self' and the cluster's members.
+  [[nodiscard]] const std::string& connect_sources() const { return connect_sources_; }
+
+ private:
+  void add(const base::WebAddress& address, bool is_source);
+  [[nodiscard]] bool is_member(std::string_view origin) const;
+
+  const std::vector<base::WebAddress> own_;
+  std::vector<std::string> members_;
+  std::set<std::string, std::less<>> hosts_;    // In lower case, without the port.
+  std::set<std::string, std::less<>> origins_;  // In the form "http://host:port".
+  std::string connect_sources_;
+};
+
+// Adds the CORS headers that let the web app of another node read the response. `origin` may be empty.
+void allow_origin(Response& response, const std::string& origin);
+
+}  // namespace parley::gateway

@@ -1,0 +1,24 @@
+// Opens listening sockets on every IP address that a host name resolves to.
+#pragma once
+
+#include <boost/asio/posix/stream_descriptor.hpp>
+#include <cstdint>
+#include <expected>
+#include <string>
+#include <vector>
+
+#include "base/net/address.h"
+
+namespace parley::gateway {
+
+struct Listening {
+  std::vector<boost::asio::posix::stream_descriptor> descriptors;  // Never empty.
+  std::uint16_t port = 0;                                          // The same for all descriptors.
+};
+
+// If the port is 0, the system chooses one. An IP address that this machine does not have (often IPv6) is
+// skipped, provided that another address works. The error says why listening failed.
+[[nodiscard]] std::expected<Listening, std::string> listen_on(boost::asio::io_context& context,
+                                                              const base::Address& address);
+
+}  // namespace parley::gateway

@@ -1,0 +1,72 @@
+// Socket reads and writes the bytes of one connection, in plaintext or over TLS. No method blocks. Used only
+// on the network thread.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <span>
+#include <string>
+#include <string_view>
+
+#include "base/net/io_result.h"
+#include "gateway/net/event_loop.h"
+#include "tls/stream.h"
+
+namespace parley::gateway {
+
+class Socket {
+ public:
+  // Takes ownership of `descriptor`, a non-blocking socket that is connected or connecting.
+  Socket(Loop& loop, int descriptor);
+  ~Socket();
+  Socket(const Socket&) = delete;
+  Socket& operator=(const Socket&) = delete;
+
+  // These switch the socket to TLS, as the server or as the client. The caller must complete
+  // tls()->handshake() before it reads or writes.
+  void accept_tls(const tls::Context& context);
+  void dial_tls(const tls::Context& context);
+  // Returns null for a plaintext connection.
+  [[nodiscard]] tls::Stream* tls() const { return tls_.get(); }
+  // Copies received bytes without consuming or decrypting them.
+  [[nodiscard]] base::Moved peek(std::span<char> into);
+
+  [[nodiscard]] base::Moved read(std::span<char> into);
+  // Writes a prefix of the concatenated `pieces`. The next call must begin with the bytes that were not
+  // written.
+  [[nodiscard]] base::Moved write(std::span<const std::string_view> pieces);
+
+  // The state of the bytes that write() has accepted. TLS overhead is counted as queued, so the figures are
+  // approximate. A rise in `acknowledged_bytes` still means that the other end received data.
+  struct Delivery {
+    std::int64_t acknowledged_bytes = 0;
+    std::int64_t queued_bytes = 0;  // Still in the kernel: unsent, or sent and not acknowledged.
+  };
+  [[nodiscard]] Delivery delivery() const;
+  // Makes write() accept no more data while the kernel holds this many unsent bytes (TCP_NOTSENT_LOWAT).
+  void limit_unsent_bytes(int size_bytes);
+
+  // These call `callback` once, when the socket is readable or writable. close() cancels the wait.
+  void when_readable(std::function<void()> then);
+  void when_writable(std::function<void()> then);
+
+  // Returns true if a non-blocking connect has succeeded.
+  [[nodiscard]] bool is_connected() const;
+  // Returns the numeric IP address of the other end, or "an unknown address".
+  [[nodiscard]] std::string other_host() const;
+  // Shuts down the sending side. Reading remains possible. Returns false if the connection is already broken.
+  [[nodiscard]] bool end_sending();
+  void close();
+
+ private:
+  struct Descriptor;
+  [[nodiscard]] base::Moved write_plaintext(std::span<const std::string_view> pieces);
+
+  std::shared_ptr<Descriptor> descriptor_;
+  std::unique_ptr<tls::Stream> tls_;
+  std::int64_t written_bytes_ = 0;
+};
+
+}  // namespace parley::gateway

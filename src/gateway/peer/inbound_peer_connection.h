@@ -1,0 +1,64 @@
+// InboundPeerConnection is a connection that a peer opened to this node. The peer sends its messages on it,
+// and this node sends only Hellos. No message reaches the node before the peer's Hello has passed admission.
+// Used only on the network thread.
+#pragma once
+
+#include <chrono>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "gateway/peer/peer_context.h"
+#include "gateway/peer_wire/peer_wire.h"
+#include "node/peer/peer_message.h"
+
+namespace parley::gateway {
+
+// Logs problems with inbound connections, each distinct line once. Any host can connect and cause new lines
+// without end, so the number of lines per minute is limited too.
+class StrangerLog {
+ public:
+  void tell(PeerContext& context, const PeerLogLine& line);
+
+ private:
+  std::chrono::steady_clock::time_point minute_began_;
+  int told_in_minute_ = 0;
+};
+
+class AcceptedPeer final : public PeerWire::Owner {
+ public:
+  // `on_closed` is called when the connection has ended. The callback may schedule the destruction of this
+  // object, but must not destroy the object directly.
+  AcceptedPeer(PeerContext& context, StrangerLog& log, std::function<void()> gone)
+      : context_(context), log_(log), gone_(std::move(gone)) {}
+  ~AcceptedPeer() override;
+  AcceptedPeer(const AcceptedPeer&) = delete;
+  AcceptedPeer& operator=(const AcceptedPeer&) = delete;
+
+  // Must be called before the wire delivers its first frame.
+  void use(std::shared_ptr<PeerWire> wire) { wire_ = std::move(wire); }
+  void send_hello();
+  // Closes the connection if the peer has not sent an acceptable Hello by now.
+  void on_handshake_over();
+
+  // PeerWire::Owner
+  void on_frame(std::string_view frame) override;
+  void on_part() override;
+  void on_room() override {}
+  void on_end(const WireEnd& end) override;
+
+ private:
+  // Both methods return the reason for rejecting the connection, or nullopt if the input was accepted.
+  [[nodiscard]] std::optional<std::string> take_frame(std::string_view frame);
+  [[nodiscard]] std::optional<std::string> take_hello(const node::Hello& hello);
+
+  PeerContext& context_;
+  StrangerLog& log_;
+  const std::function<void()> gone_;
+  std::shared_ptr<PeerWire> wire_;
+  std::optional<node::Speaker> from_;  // The peer, as named by its first Hello. Nullopt until then.
+};
+
+}  // namespace parley::gateway

@@ -1,0 +1,49 @@
+// PeerContext holds the state that the links and inbound connections of one PeerTransport share. The
+// transport owns it. Used only on the network thread once the transport has started.
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <memory>
+#include <set>
+#include <span>
+#include <string>
+#include <vector>
+
+#include "base/net/host_resolver.h"
+#include "gateway/net/event_loop.h"
+#include "gateway/peer/peer_transport.h"
+#include "gateway/peer_wire/frame_wire.h"
+#include "node/peer/transport.h"
+
+namespace parley::gateway {
+
+struct PeerLogLine {
+  enum class Level : std::uint8_t { info, warning };
+  std::string text;
+  Level level = Level::warning;
+};
+
+struct PeerContext {
+  PeerTransportOptions options;
+  std::shared_ptr<Loop> loop;
+  node::Hello hello;
+  node::PeerHandler* handler = nullptr;  // Null until the transport starts.
+  bool stopping = false;                 // Once true, no peer is dialled and incoming messages are ignored.
+  std::vector<char> scratch;             // Shared read buffer. The next read on any connection overwrites it.
+  std::set<std::string> told;            // The lines that log_once() has already logged.
+  base::HostFinder hosts;
+
+  [[nodiscard]] WirePace pace() const {
+    return {.ask_after = options.keepalive_interval, .answer_within = options.keepalive_timeout};
+  }
+  [[nodiscard]] std::string encoded_hello() const;
+  // These log a line unless the same line has been logged before.
+  void tell_once(const std::string& trouble) { log_once({.text = trouble}); }
+  void log_once(const PeerLogLine& line);
+  // Returns the log line for a Hello that this node has rejected.
+  [[nodiscard]] PeerLogLine describe_rejection(const node::Hello& peer, const std::string& address,
+                                               const std::string& reason) const;
+};
+
+}  // namespace parley::gateway

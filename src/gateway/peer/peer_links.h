@@ -1,0 +1,60 @@
+// PeerLinks owns all of this node's outgoing links, and ensures that at most one link to each peer is up. A
+// peer is configured either with its node id, or only with an address, as for --join (see
+// node/peer/transport.h). Several configured links can therefore lead to the same node.
+//
+// Used only on the network thread, except for send() and peers_to_wake().
+#pragma once
+
+#include <map>
+#include <memory>
+#include <shared_mutex>
+#include <vector>
+
+#include "gateway/peer/peer_context.h"
+#include "node/peer/transport.h"
+
+namespace parley::gateway {
+
+class PeerLink;
+class PeerQueue;
+
+class PeerLinks {
+ public:
+  explicit PeerLinks(PeerContext& context);
+  ~PeerLinks();
+  PeerLinks(const PeerLinks&) = delete;
+  PeerLinks& operator=(const PeerLinks&) = delete;
+
+  // Opens and closes links to match `peers`, which must not include this node.
+  void set_peers(std::vector<node::PeerAddresses> peers);
+  void send_hello();
+  void pump(const std::vector<base::NodeId>& to);
+  void close();
+
+  // Makes `link` the link that carries messages to `peer`. Returns false if `link` has no configured id and
+  // another link to that peer is already up.
+  [[nodiscard]] bool claim(const PeerLink& link, base::NodeId peer);
+  [[nodiscard]] bool is_up(base::NodeId peer) const;
+
+  // Queues a message. Returns false if there is no link to the peer or its queue is full. Thread-safe.
+  [[nodiscard]] bool send(base::NodeId to, node::PeerMessage message);
+  // Returns the peers that have queued messages for which the network thread has not been woken. Thread-safe.
+  [[nodiscard]] std::vector<base::NodeId> to_wake();
+
+ private:
+  using LinkPtr = std::shared_ptr<PeerLink>;
+
+  void set_named(std::vector<node::PeerAddresses> peers);
+  void set_nameless(std::vector<node::PeerAddresses> peers);
+  // Removes and returns the link without a configured id that is connected to node `id`, or returns null.
+  [[nodiscard]] LinkPtr take_nameless(base::NodeId id);
+  void keep_queues();
+
+  PeerContext& context_;
+  std::map<base::NodeId, LinkPtr> named_;
+  std::vector<LinkPtr> nameless_;
+  std::shared_mutex mutex_;
+  std::map<base::NodeId, std::shared_ptr<PeerQueue>> queues_;  // Guarded by mutex_.
+};
+
+}  // namespace parley::gateway

@@ -1,0 +1,105 @@
+#include "gateway/rpc/connect_protocol.h"
+
+#include <fmt/format.h>
+
+#include <array>
+#include <charconv>
+#include <chrono>
+#include <utility>
+
+#include "gateway/rpc/message_codec.h"
+#include "service/encoding/error_codec.h"
+
+namespace parley::gateway {
+namespace {
+
+constexpr std::uint8_t kEndOfStream = 0x02;
+
+base::Error invalid(std::string reason, std::string message) {
+  return base::refused(base::Code::invalid_argument, std::move(reason), std::move(message));
+}
+
+}  // namespace
+
+std::string_view code_name(base::Code code) {
+  constexpr std::array<std::string_view, 17> kNames = {
+      "ok",        "canceled",       "unknown",           "invalid_argument",   "deadline_exceeded",
+      "not_found", "already_exists", "permission_denied", "resource_exhausted", "failed_precondition",
+      "aborted",   "out_of_range",   "unimplemented",     "internal",           "unavailable",
+      "data_loss", "unauthenticated"};
+  return kNames.at(static_cast<std::size_t>(code));
+}
+
+unsigned http_status(base::Code code) {
+  switch (code) {
+    case base::Code::ok:
+      return 200;
+    case base::Code::cancelled:
+      return 499;
+    case base::Code::invalid_argument:
+    case base::Code::failed_precondition:
+    case base::Code::out_of_range:
+      return 400;
+    case base::Code::unauthenticated:
+      return 401;
+    case base::Code::permission_denied:
+      return 403;
+    case base::Code::not_found:
+      return 404;
+    case base::Code::already_exists:
+    case base::Code::aborted:
+      return 409;
+    case base::Code::resource_exhausted:
+      return 429;
+    case base::Code::unimplemented:
+      return 501;
+    case base::Code::unavailable:
+      return 503;
+    case base::Code::deadline_exceeded:
+      return 504;
+    case base::Code::unknown:
+    case base::Code::internal:
+    case base::Code::data_loss:
+      return 500;
+  }
+  return 500;
+}
+
+std::string error_json(const base::Error& error) {
+  return fmt::format(
+      R"({{"code":"{}","message":{},"details":[{{"type":"parley.v1.ErrorInfo","value":"{}"}}]}})",
+      code_name(error.code), json_text(error.message), base64(service::encode_error_info(error)));
+}
+
+Response error_response(const base::Error& error) {
+  Response response;
+  response.status = http_status(error.code);
+  response.add("Content-Type", "application/json");
+  response.add("Cache-Control", "no-store");
+  response.body = error_json(error);
+  return response;
+}
+
+base::Result<std::optional<node::Deadline>> check_connect_headers(const Request& request) {
+  if (const auto version = request.header("connect-protocol-version"); !version.empty() && version != "1") {
+    return std::unexpected(invalid("PROTOCOL_VERSION", "Connect-Protocol-Version: only 1 is spoken here."));
+  }
+  if (!request.has_header("connect-timeout-ms")) {
+    return std::nullopt;
+  }
+  const auto text = request.header("connect-timeout-ms");
+  std::uint64_t timeout_ms = 0;
+  const auto [end, failed] = std::from_chars(text.data(), text.data() + text.size(), timeout_ms);
+  if (text.empty() || text.size() > 10 || failed != std::errc() || end != text.data() + text.size()) {
+    return std::unexpected(
+        invalid("INVALID_TIMEOUT", "Connect-Timeout-Ms must be a number of 1 to 10 digits."));
+  }
+  return std::chrono::steady_clock::now() + std::chrono::milliseconds(timeout_ms);
+}
+
+std::string end_of_stream(const base::Error& why) {
+  return envelope(kEndOfStream,
+                  why.code == base::Code::ok ? "{}" : fmt::format(R"({{"error":{}}})", error_json(why)));
+}
+
+}  // namespace parley::gateway

@@ -1,0 +1,205 @@
+#include "gateway/rpc/dialect.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "gateway/http/request_errors.h"
+#include "gateway/rpc/connect_protocol.h"
+#include "gateway/rpc/grpc_protocol.h"
+#include "service/common_errors.h"
+
+namespace parley::gateway {
+namespace {
+
+// Strips a UTF-8 charset, so that "application/json; charset=utf-8" becomes "application/json". Returns an
+// empty string, which matches no dialect, if the type has any other parameter.
+std::string_view media_type(std::string_view content_type) {
+  const auto semicolon = content_type.find(';');
+  std::string_view type = content_type.substr(0, semicolon);
+  while (type.ends_with(' ')) {
+    type.remove_suffix(1);
+  }
+  if (semicolon == std::string_view::npos) {
+    return type;
+  }
+  std::string parameter;
+  for (const char c : content_type.substr(semicolon + 1)) {
+    if (c != ' ' && c != '"') {
+      parameter += static_cast<char>(c >= 'A' && c <= 'Z' ? c - 'A' + 'a' : c);
+    }
+  }
+  return parameter == "charset=utf-8" || parameter.empty() ? type : std::string_view();
+}
+
+bool is_same_type(std::string_view type, std::string_view wanted) {
+  return std::ranges::equal(
+      type, wanted, {}, [](char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c; });
+}
+
+}  // namespace
+
+const std::array<Dialect::Type, 10> Dialect::kTypes = {{
+    {"application/json", Protocol::connect_unary, Codec::json},
+    {"application/proto", Protocol::connect_unary, Codec::proto},
+    {"application/connect+json", Protocol::connect_stream, Codec::json},
+    {"application/connect+proto", Protocol::connect_stream, Codec::proto},
+    {"application/grpc", Protocol::grpc, Codec::proto},
+    {"application/grpc+proto", Protocol::grpc, Codec::proto},
+    {"application/grpc+json", Protocol::grpc, Codec::json},
+    {"application/grpc-web", Protocol::grpc_web, Codec::proto},
+    {"application/grpc-web+proto", Protocol::grpc_web, Codec::proto},
+    {"application/grpc-web+json", Protocol::grpc_web, Codec::json},
+}};
+
+std::optional<Dialect> Dialect::of(const Request& request, service::MethodKind kind) {
+  const auto type = media_type(request.header("content-type"));
+  const auto* const found =
+      std::ranges::find_if(kTypes, [type](const Type& known) { return is_same_type(type, known.name); });
+  const bool is_unary = kind == service::MethodKind::unary;
+  if (found == kTypes.end() ||
+      found->protocol == (is_unary ? Protocol::connect_stream : Protocol::connect_unary) ||
+      (found->protocol == Protocol::grpc && request.version != HttpVersion::http_2)) {
+    return std::nullopt;
+  }
+  return Dialect(*found);
+}
+
+std::string Dialect::accepted_types(service::MethodKind kind) {
+  return kind == service::MethodKind::unary ? "application/json, application/proto"
+                                            : "application/connect+json, application/connect+proto";
+}
+
+std::string Dialect::compression(const Request& request) const {
+  switch (protocol_) {
+    case Protocol::connect_unary:
+      return lower(request.header("content-encoding"));
+    case Protocol::connect_stream:
+      return lower(request.header("connect-content-encoding"));
+    default:
+      return lower(request.header("grpc-encoding"));
+  }
+}
+
+base::Result<std::optional<node::Deadline>> Dialect::check_headers(const Request& request) const {
+  if (const std::string name = compression(request); !name.empty() && name != "identity" && name != "gzip") {
+    return std::unexpected(unsupported_compression());
+  }
+  return protocol_ == Protocol::connect_unary || protocol_ == Protocol::connect_stream
+             ? check_connect_headers(request)
+             : check_grpc_headers(request);
+}
+
+base::Result<RequestMessage> Dialect::take_message(Request& request) const {
+  const bool has_gzip_header = compression(request) == "gzip";
+  if (protocol_ != Protocol::connect_unary) {
+    return open_envelope(std::move(request.body), codec_, has_gzip_header);
+  }
+  // The Connect protocol forbids decompressing an empty body.
+  const bool is_gzip = has_gzip_header && !request.body.empty();
+  return RequestMessage{.bytes = std::move(request.body), .codec = codec_, .is_gzip = is_gzip};
+}
+
+Response Dialect::answer(const Callee& callee, service::Answer answer) const {
+  Response response = head();
+  response.charge = std::move(answer.charge);
+  response.body = from_proto(callee, codec_, std::move(answer.bytes));
+  if (protocol_ != Protocol::connect_unary) {
+    response.body = envelope(0, response.body);
+  }
+  if (protocol_ == Protocol::grpc) {
+    response.trailers = grpc_done();
+  } else if (protocol_ == Protocol::grpc_web) {
+    response.body += grpc_web_trailers(grpc_done());
+  }
+  // JSON can be six times as large as protobuf, so the charge against the response budget is raised. The
+  // response to a write is sent even if that exceeds the budget, because the write has already happened.
+  if (!response.charge.raise_to(response.body.size()) && !callee.is_write) {
+    return refusal(service::overloaded());
+  }
+  return response;
+}
+
+Response Dialect::refusal(const base::Error& error) const {
+  if (protocol_ == Protocol::connect_unary) {
+    return error_response(error);
+  }
+  StreamEnd end = stream_end(error);
+  if (protocol_ == Protocol::grpc && error.code == base::Code::unimplemented) {
+    // The cause may be an unsupported compression. Clients look for grpc-accept-encoding only in headers that
+    // are sent separately from the trailers, so this response has both.
+    Response response = stream_head();
+    response.trailers = std::move(end.trailers);
+    return response;
+  }
+  Response response = head();
+  if (end.chunk) {
+    response.body = content_of_chunk(*end.chunk);
+  }
+  for (auto& [name, value] : end.trailers) {  // gRPC's "Trailers-Only" form sends the trailers as headers.
+    response.headers.emplace_back(name, std::move(value));
+  }
+  return response;
+}
+
+Response Dialect::stream_head() const {
+  Response response = head();
+  if (protocol_ == Protocol::grpc) {
+    response.add("grpc-accept-encoding", "identity,gzip");
+  }
+  return response;
+}
+
+Response Dialect::head() const {
+  Response response;
+  response.add("Content-Type", std::string(type_));
+  response.is_for_browsers = protocol_ != Protocol::grpc;
+  if (protocol_ == Protocol::connect_unary) {
+    response.add("Cache-Control", "no-store");
+  } else if (protocol_ != Protocol::grpc) {
+    // Stop proxies from compressing or buffering the stream.
+    response.add("Cache-Control", "no-store, no-transform");
+    response.add("X-Accel-Buffering", "no");
+  }
+  return response;
+}
+
+StreamEnd Dialect::stream_end(const base::Error& why) const {
+  const auto chunk = [](const std::string& bytes) {
+    return std::make_shared<const std::string>(as_chunk(bytes));
+  };
+  switch (protocol_) {
+    case Protocol::grpc:
+      return {nullptr, grpc_status(why)};
+    case Protocol::grpc_web:
+      return {chunk(grpc_web_trailers(grpc_status(why))), {}};
+    default:
+      return {chunk(end_of_stream(why)), {}};
+  }
+}
+
+bool is_for_programs(const Request& request) {
+  const auto type = request.header("content-type");
+  return request.version == HttpVersion::http_2 && type.starts_with("application/grpc") &&
+         !type.starts_with("application/grpc-web") && !request.has_header("origin");
+}
+
+Response refusal_of(const Request& head, unsigned status, const base::Error& error) {
+  const auto dialect = Dialect::of(head, service::MethodKind::unary);
+  if (dialect && is_for_programs(head)) {
+    return dialect->refusal(error);
+  }
+  Response response = error_response(error);
+  response.status = status;
+  return response;
+}
+
+std::optional<std::size_t> announced_bytes(const Request& request) {
+  const auto type = request.header("content-type");
+  const bool has_envelope = type.starts_with("application/grpc") || type.starts_with("application/connect+");
+  return has_envelope && request.body.size() >= kEnvelopeBytes ? std::optional(told_bytes(request.body))
+                                                               : std::nullopt;
+}
+
+}  // namespace parley::gateway

@@ -1,0 +1,40 @@
+// EventEncoder encodes the messages of response streams as HTTP chunks. It runs on the thread that feeds the
+// stream, not on the network thread. The feeding thread passes one event to all its watchers before the next
+// event, so a small cache is enough to encode each distinct message once and to share the bytes. Thread-safe.
+#pragma once
+
+#include <cstddef>
+#include <list>
+#include <memory>
+#include <mutex>
+#include <string>
+
+#include "gateway/http/exchange.h"
+#include "gateway/rpc/message_codec.h"
+#include "gateway/rpc/rpc_method.h"
+#include "service/limits/response_budget.h"
+
+namespace parley::gateway {
+
+class EventEncoder {
+ public:
+  // If `budget` is not null, the encoded bytes are charged to it once, for as long as any stream holds them.
+  [[nodiscard]] SharedBytes encode(const Callee& callee, Codec codec, std::string message,
+                                   service::AnswerBudget* budget);
+
+ private:
+  struct Entry {
+    const Callee* callee = nullptr;
+    Codec codec = Codec::json;
+    std::string message;
+    SharedBytes chunk;
+    std::weak_ptr<const std::string> charged;  // `chunk` with its budget charge, while any stream holds it.
+  };
+
+  [[nodiscard]] static SharedBytes share(Entry& entry, service::AnswerBudget* budget);
+
+  std::mutex mutex_;
+  std::list<Entry> cache_;  // Most recently used first.
+};
+
+}  // namespace parley::gateway

@@ -1,0 +1,37 @@
+// Turns the message of a request into the protobuf bytes that the service takes. Small messages are decoded
+// on the calling thread, and all others on a worker, so that no request can stall the network thread.
+#pragma once
+
+#include <cstddef>
+#include <functional>
+#include <optional>
+#include <string>
+
+#include "base/error.h"
+#include "gateway/net/worker_pool.h"
+#include "gateway/rpc/message_codec.h"
+#include "gateway/rpc/rpc_method.h"
+#include "node/api/chat_node.h"
+
+namespace parley::gateway {
+
+// Returns nullopt if decoding `message` and then parsing the result would take more than `max_work_bytes`
+// (see WorkerPool). `message` can then be passed again with a higher limit. Thread-safe.
+[[nodiscard]] std::optional<base::Result<std::string>> try_decode(const Callee& callee,
+                                                                  RequestMessage& message,
+                                                                  std::size_t max_work_bytes);
+
+struct DecodeJob {
+  const Callee& callee;
+  RequestMessage message;
+  ClientId client;
+  node::Deadline deadline;       // A job that is still waiting at this time fails without being decoded.
+  std::size_t header_bytes = 0;  // The size of the request headers that `done` keeps in memory.
+  // Called on the thread that decoded the message. The callback should parse the result on that thread too.
+  std::move_only_function<void(base::Result<std::string>)> done;
+};
+
+// Calls `job.done` once, unless the pool stops first. The error is OVERLOADED if the pool's queue is full.
+void decode_on_worker(WorkerPool& workers, DecodeJob job);
+
+}  // namespace parley::gateway

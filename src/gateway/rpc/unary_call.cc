@@ -1,0 +1,64 @@
+#include "gateway/rpc/unary_call.h"
+
+#include <cstddef>
+#include <utility>
+
+#include "gateway/http/origin_policy.h"
+
+namespace parley::gateway {
+namespace {
+
+// A protobuf response is only copied, which is cheap at any size.
+std::size_t encoding_work_bytes(const base::Result<service::Answer>& result, Codec codec) {
+  if (!result) {
+    return result.error().message.size();
+  }
+  return codec == Codec::json ? result->bytes.size() : 0;
+}
+
+}  // namespace
+
+UnaryCall::UnaryCall(const std::shared_ptr<Exchange>& exchange, Called called, std::shared_ptr<Loop> loop,
+                     std::shared_ptr<WorkerPool> workers)
+    : exchange_(exchange),
+      client_(exchange->client()),
+      called_(std::move(called)),
+      loop_(std::move(loop)),
+      workers_(std::move(workers)) {}
+
+void UnaryCall::post(std::move_only_function<void()> task) {
+  loop_->post_for(client_, Lane::requests, std::move(task));
+}
+
+void UnaryCall::answer(base::Result<service::Answer> result) {
+  const std::size_t work_bytes = encoding_work_bytes(result, called_.dialect.codec());
+  if (work_bytes <= kMaxInlineWorkBytes) {
+    post([self = shared_from_this(), result = std::move(result)]() mutable {
+      self->respond(self->encode(std::move(result)));
+    });
+    return;
+  }
+  // The service's budget for unread responses bounds how many of these jobs can wait.
+  workers_->submit(client_, work_bytes, [self = shared_from_this(), result = std::move(result)]() mutable {
+    if (!self->exchange_.expired()) {
+      self->post([self, response = self->encode(std::move(result))]() mutable {
+        self->respond(std::move(response));
+      });
+    }
+  });
+}
+
+Response UnaryCall::encode(base::Result<service::Answer> result) const {
+  Response response = result ? called_.dialect.answer(called_.callee, *std::move(result))
+                             : called_.dialect.refusal(result.error());
+  allow_origin(response, called_.cors);
+  return response;
+}
+
+void UnaryCall::respond(Response response) const {
+  if (const auto exchange = exchange_.lock()) {
+    exchange->respond(std::move(response));
+  }
+}
+
+}  // namespace parley::gateway

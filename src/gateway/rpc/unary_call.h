@@ -1,0 +1,51 @@
+// UnaryCall carries the response of one unary call back to its connection. The service may produce the
+// response on any thread. It is encoded on the network thread if that is cheap, and on a worker otherwise.
+// The tasks that work on the call share ownership of it, so it may outlive its connection and the gateway.
+// Thread-safe.
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <string>
+
+#include "base/error.h"
+#include "gateway/http/exchange.h"
+#include "gateway/net/event_loop.h"
+#include "gateway/net/worker_pool.h"
+#include "gateway/rpc/dialect.h"
+#include "gateway/rpc/rpc_method.h"
+#include "service/service.h"
+
+namespace parley::gateway {
+
+// The method and dialect of a call, and the origin for its CORS header (empty if it needs none).
+struct Called {
+  const Callee& callee;
+  Dialect dialect;
+  std::string cors;
+};
+
+class UnaryCall final : public service::Executor, public std::enable_shared_from_this<UnaryCall> {
+ public:
+  // Must be constructed on the network thread.
+  UnaryCall(const std::shared_ptr<Exchange>& exchange, Called called, std::shared_ptr<Loop> loop,
+            std::shared_ptr<WorkerPool> workers);
+
+  // Runs `task` on the network thread, in the time share of the call's connection.
+  void post(std::move_only_function<void()> task) override;
+
+  // Must be called at most once.
+  void answer(base::Result<service::Answer> result);
+
+ private:
+  [[nodiscard]] Response encode(base::Result<service::Answer> result) const;
+  void respond(Response response) const;  // For the network thread only.
+
+  const std::weak_ptr<Exchange> exchange_;
+  const ClientId client_;
+  const Called called_;
+  const std::shared_ptr<Loop> loop_;
+  const std::shared_ptr<WorkerPool> workers_;
+};
+
+}  // namespace parley::gateway

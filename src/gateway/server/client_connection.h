@@ -1,0 +1,87 @@
+// ClientConnection is the interface through which a Listener manages an accepted connection of any protocol.
+// ConnectionContext holds the state that all connections of one Listener share.
+//
+// A connection is kept alive by the Listener's map and by pending waits on its socket. Used only on the
+// network thread.
+#pragma once
+
+#include <chrono>
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <span>
+#include <string_view>
+
+#include "gateway/http/exchange.h"
+#include "gateway/net/event_loop.h"
+#include "gateway/net/gateway_limits.h"
+#include "gateway/net/socket.h"
+#include "service/limits/response_budget.h"
+
+namespace parley::gateway {
+
+class ClientConnection {
+ public:
+  using Time = std::chrono::steady_clock::time_point;
+
+  virtual ~ClientConnection() = default;
+  virtual void close() = 0;
+  // Stops accepting requests, and closes the connection once the requests in progress have been answered.
+  virtual void drain() = 0;
+  // The Listener polls this method, and calls on_timer() if it returns true. on_timer() acts on the expired
+  // timeout, usually by closing the connection.
+  [[nodiscard]] virtual bool is_due(Time now) const = 0;
+  virtual void on_due(Time now) = 0;
+};
+
+// The protocol of a connection, detected from its first bytes. Unrecognized bytes are treated as HTTP/1.1.
+enum class Speech : std::uint8_t { http1, http2, node };
+
+// A newly accepted socket. The id stays the same when another connection object takes over the socket.
+struct Accepted {
+  std::uint64_t id = 0;
+  std::unique_ptr<Socket> socket;
+  bool is_operator = false;  // True if the connection came through the admin socket.
+};
+
+// The settings, callbacks and counters that the connections of one Listener share. Outlives the connections.
+struct ConnectionHome {
+  GatewayLimits limits;
+  Loop& loop;
+  RequestHandler& handler;
+  std::span<char> scratch;  // Shared read buffer. The next read on any connection overwrites it.
+  std::function<void(std::uint64_t)> gone;  // Removes the connection with this id from the Listener.
+  // Replaces an HTTP/1.1 connection whose first bytes turned out to belong to another protocol.
+  std::function<void(Accepted, Speech, std::string_view first)> hand_over;
+  // Limits the memory held by responses that clients have not read yet.
+  std::shared_ptr<service::AnswerBudget> answers;
+  bool is_draining = false;           // True once the connections must accept no further requests.
+  std::size_t coming_body_bytes = 0;  // Total of all requests that are still being received.
+  std::size_t streams = 0;
+  std::size_t unread_answers = 0;  // Counted for HTTP/2 only.
+  std::uint64_t bytes_read = 0;
+  std::uint64_t bytes_written = 0;
+  std::map<unsigned, std::uint64_t> answers_by_status;
+
+  // Records that a request body has grown from `counted_bytes` to `size_bytes`, and updates `counted_bytes`.
+  // Returns false if all incoming bodies together exceed the limit. Only received bytes count, because a
+  // client can announce a large Content-Length at no cost to itself.
+  [[nodiscard]] bool count_body(std::size_t& counted_bytes, std::size_t size_bytes) {
+    coming_body_bytes += size_bytes - counted_bytes;
+    counted_bytes = size_bytes;
+    return coming_body_bytes <=
+           limits.max_coming_body_bytes * (size_bytes <= limits.small_body_bytes ? 2 : 1);
+  }
+  void release_body(std::size_t& counted_bytes) {
+    coming_body_bytes -= counted_bytes;
+    counted_bytes = 0;
+  }
+};
+
+// Charges a large response body to the budget for unread responses, unless the body is already charged. If
+// the budget is exhausted, replaces `response` with a short OVERLOADED error.
+void charge_answer(Response& response, service::AnswerBudget& answers);
+
+}  // namespace parley::gateway

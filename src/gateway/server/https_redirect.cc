@@ -1,0 +1,67 @@
+#include "gateway/server/https_redirect.h"
+
+#include <algorithm>
+
+#include "base/net/web_address.h"
+#include "gateway/http/origin_policy.h"
+#include "gateway/http/request_errors.h"
+#include "gateway/rpc/connect_protocol.h"
+
+namespace parley::gateway {
+namespace {
+
+// Returns true if the request seems to come directly from a browser's address bar. Programs must get the
+// error instead of a redirect: health checks treat a redirect as success, and a client that follows one would
+// keep sending its token in plaintext. Behind a proxy that forwards https:// as plaintext, the redirect would
+// loop. nginx adds no header by default, but is recognized by its use of HTTP/1.0.
+bool is_navigation(const Request& request) {
+  const std::string& path = request.path;
+  const bool is_from_program = path == "/healthz" || path == "/readyz" || path == "/metrics" ||
+                               path.starts_with("/parley.v1.") || path.starts_with("/grpc.") ||
+                               request.has_header("authorization");
+  const bool is_proxied = request.version == HttpVersion::http_1_0 || request.has_header("forwarded") ||
+                          request.has_header("x-forwarded-for") || request.has_header("x-forwarded-proto");
+  return !is_from_program && !is_proxied;
+}
+
+}  // namespace
+
+void HttpsRedirect::handle(const std::shared_ptr<Exchange>& exchange, Request request) {
+  auto location = is_navigation(request) ? https_url(request) : std::nullopt;
+  // The redirect is temporary: a browser would remember a permanent one after TLS is turned off.
+  Response response = refusal(request, location ? 307 : 400, tls_only());
+  if (location) {
+    response.add("Location", *std::move(location));
+  } else {
+    on_refused_(exchange->other_host());
+  }
+  exchange->respond(std::move(response));
+}
+
+Response HttpsRedirect::refusal(const Request& /*head*/, unsigned status, const base::Error& error) {
+  Response response = error_response(error);
+  response.status = status;
+  response.close = true;
+  return response;
+}
+
+// The client chooses Host and the target, so both are validated. The host must be an IP address, a name
+// without a dot, or a name in this node's certificate.
+std::optional<std::string> HttpsRedirect::https_url(const Request& request) const {
+  const std::string host(request.header("host"));
+  const auto address = base::parse_web_address("https://" + host);
+  const std::string target = request.path + (request.query.empty() ? "" : "?" + request.query);
+  if (!address || host.contains('/') || !target.starts_with('/') ||
+      !std::ranges::all_of(target, [](char c) { return c > ' ' && c <= '~'; })) {
+    return std::nullopt;
+  }
+  const std::string& name = address->at.host;
+  // OpenSSL takes a leading dot as a wildcard.
+  const bool is_certified = !name.starts_with('.') && keyring_->for_clients().proves(name);
+  if (!is_certified && !Origins({}).is_own_host(host)) {
+    return std::nullopt;
+  }
+  return base::origin_of(base::WebScheme::https, address->at) + target;
+}
+
+}  // namespace parley::gateway

@@ -1,0 +1,47 @@
+// HttpsRedirect answers a plaintext request at a port that requires TLS. It redirects a user who opened an
+// http:// address to the same address under https://. All other requests get the error TLS_ONLY. Used only on
+// the network thread.
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "gateway/http/exchange.h"
+#include "tls/keyring.h"
+
+namespace parley::gateway {
+
+class HttpsRedirect final : public RequestHandler {
+ public:
+  // `on_refused` receives the client's address for each request that is not redirected.
+  HttpsRedirect(std::shared_ptr<const tls::Keyring> keyring,
+                std::function<void(const std::string&)> on_refused)
+      : keyring_(std::move(keyring)), on_refused_(std::move(on_refused)) {}
+
+  // Returns true if a connection that begins with these bytes can be redirected. Other connections are
+  // refused before their request is read.
+  [[nodiscard]] static bool may_redirect(std::string_view first) {
+    return first.starts_with("GET ") || first.starts_with("HEAD ");
+  }
+
+  void handle(const std::shared_ptr<Exchange>& exchange, Request request) override;
+
+  [[nodiscard]] std::shared_ptr<Listener> listen(const std::shared_ptr<Exchange>& /*exchange*/,
+                                                 const Request& /*head*/) override {
+    return nullptr;
+  }
+
+  [[nodiscard]] Response refusal(const Request& head, unsigned status, const base::Error& error) override;
+
+ private:
+  [[nodiscard]] std::optional<std::string> https_url(const Request& request) const;
+
+  const std::shared_ptr<const tls::Keyring> keyring_;
+  const std::function<void(const std::string&)> on_refused_;
+};
+
+}  // namespace parley::gateway

@@ -1,0 +1,19 @@
+// The node's side of redeeming a join token (see tls/join_token.h). A machine that connects to the peer port
+// without a certificate may send the token's secret. If the secret is valid, the node responds with the CA's
+// certificate and key. Otherwise the node closes the connection without a response. Used only on the network
+// thread.
+#pragma once
+
+#include <memory>
+
+#include "gateway/server/client_connection.h"
+#include "gateway/server/tls_acceptor.h"
+#include "tls/keyring.h"
+
+namespace parley::gateway {
+
+// Starts reading the secret from `accepted`, whose TLS handshake must be complete.
+[[nodiscard]] std::shared_ptr<ClientConnection> hear_code(ConnectionHome& home, TlsGate& gate,
+                                                          const tls::Keyring& keyring, Accepted accepted);
+
+}  // namespace parley::gateway

@@ -1,0 +1,37 @@
+// Parses the request for a file download, and builds the response headers: content type, ranges and
+// conditional requests. The headers ensure that a browser never runs an uploaded file as a page of the chat's
+// origin.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "chat/model/types.h"
+#include "gateway/http/http_message.h"
+
+namespace parley::gateway {
+
+inline constexpr std::string_view kFilesPrefix = "/files/";
+
+struct FileAsked {
+  chat::FileId id;              // Unset if the path contains no valid file id.
+  std::string ticket;           // From the query. It replaces the Authorization header in a file link.
+  bool is_to_be_saved = false;  // True if the query contains "download".
+  std::string range;
+  // The conditional headers of RFC 9110, section 13.1. A file has no modification date to compare with.
+  std::optional<std::string> if_match;
+  std::optional<std::string> if_none_match;
+  std::optional<std::string> if_range;
+};
+// Parses a request whose path is /files/ID or /files/ID/NAME.
+[[nodiscard]] FileAsked file_asked(const Request& request);
+
+struct FileHead {
+  Response response;               // Has no body. `streamed_bytes` is the number of file bytes to send.
+  std::uint64_t offset_bytes = 0;  // The offset of the first file byte to send.
+};
+[[nodiscard]] FileHead file_head(const FileAsked& asked, const chat::FileLabel& file);
+
+}  // namespace parley::gateway

@@ -1,0 +1,31 @@
+// Downloads serves GET and HEAD requests for uploaded files. It calls the public methods GetFile and ReadFile
+// with the client's credentials, and reads at most one chunk ahead of the client. Used only on the network
+// thread.
+#pragma once
+
+#include <memory>
+
+#include "gateway/http/exchange.h"
+#include "node/requests/pending_requests.h"
+
+namespace parley::gateway {
+
+class Downloads {
+ public:
+  Downloads(service::Service& service, const node::ChatNode& node, std::shared_ptr<Loop> loop,
+            std::size_t max_at_once)
+      : service_(service),
+        node_(node),
+        loop_(std::move(loop)),
+        places_(std::make_shared<node::Places>(max_at_once)) {}
+
+  void begin(const std::shared_ptr<Exchange>& exchange, const Request& request);
+
+ private:
+  service::Service& service_;
+  const node::ChatNode& node_;
+  const std::shared_ptr<Loop> loop_;
+  const std::shared_ptr<node::Places> places_;
+};
+
+}  // namespace parley::gateway

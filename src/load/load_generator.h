@@ -1,0 +1,80 @@
+// LoadGenerator simulates many clients of a cluster, each with at most one unary call in flight. All clients
+// share one thread and one gRPC completion queue, so that they take little CPU time away from nodes on the
+// same machine. Like a real client, the generator retries a failed operation at another node, with the same
+// request id, until the operation times out.
+//
+// Not thread-safe. It makes progress only during calls of its methods.
+#pragma once
+
+#include <chrono>
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "base/net/address.h"
+#include "load/load_stats.h"
+#include "load/temporary_accounts.h"
+#include "tls/types.h"
+
+namespace parley::load {
+
+// Describes a send to LoadOptions::on_sent.
+struct Sent {
+  std::size_t sender = 0;  // An index into LoadOptions::accounts, as is `recipient`.
+  std::size_t recipient = 0;
+  std::uint64_t position = 0;
+  std::chrono::steady_clock::time_point begun;
+  std::chrono::steady_clock::time_point acknowledged;
+};
+
+struct LoadOptions {
+  std::vector<base::Address> servers;  // Must not be empty. The clients are spread over the servers.
+  std::optional<tls::Trust> tls;
+  std::vector<Account> accounts;  // Must not be empty. The clients share the accounts.
+  std::size_t clients = 64;
+  // If set, operations start at this rate, as long as a client is free (an open loop). Otherwise each client
+  // starts an operation as soon as its previous one has ended (a closed loop).
+  std::optional<double> rate_per_s;
+  std::optional<std::uint64_t> most_operations;
+  std::size_t body_size_bytes = 200;
+  unsigned reads_percent = 0;
+  bool stale_reads = false;
+  std::chrono::milliseconds timeout{10'000};  // For one operation, including all retries.
+  std::function<void(const Sent&)> on_sent;   // Optional.
+};
+
+class Load {
+ public:
+  using Time = std::chrono::steady_clock::time_point;
+
+  explicit Load(LoadOptions options);
+  ~Load();  // Cancels the calls in flight.
+  Load(const Load&) = delete;
+  Load& operator=(const Load&) = delete;
+
+  // Generates load until `until`, or until `max_operations` operations have ended. Operations that are in
+  // flight then stay in flight for the next call.
+  void run_until(Time until, Figures& figures);
+  // Starts no new operations, and waits until those in flight have ended. Returns false if some are still in
+  // flight at `until`. Operations that were due but never started are recorded with the time that they
+  // waited.
+  bool drain_until(Time until, Figures& figures);
+  // Cancels the remaining operations, and records each as an error with the time that it has taken so far.
+  void give_up(Figures& figures);
+  // Returns true once `max_operations` operations have ended.
+  [[nodiscard]] bool is_over() const;
+
+  // Addresses all further sends to the account `name`. An empty name restores the default, in which each send
+  // goes to a random other account of LoadOptions::accounts.
+  void send_all_to(std::string name);
+
+ private:
+  class Engine;
+  std::unique_ptr<Engine> engine_;
+};
+
+}  // namespace parley::load

@@ -1,0 +1,104 @@
+#include "load/temporary_accounts.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <chrono>
+#include <random>
+#include <string_view>
+#include <utility>
+#include <variant>
+
+namespace parley::load {
+namespace {
+
+using std::chrono::steady_clock;
+
+constexpr std::size_t kTagLength = 4;
+constexpr std::size_t kPasswordLength = 32;
+
+std::string random_text(std::size_t length) {
+  constexpr std::string_view kLetters = "abcdefghijkmnpqrstuvwxyz23456789";  // No look-alike characters.
+  std::random_device random;
+  std::string text;
+  while (text.size() < length) {
+    text += kLetters[random() % kLetters.size()];
+  }
+  return text;
+}
+
+}  // namespace
+
+Accounts::Accounts(client::Client& client, const std::string& prefix)
+    : client_(client), prefix_(fmt::format("{}-{}", prefix, random_text(kTagLength))) {}
+
+std::vector<Account> Accounts::all() const {
+  std::vector<Account> accounts;
+  for (const Owned& owned : owned_) {
+    accounts.push_back(owned.account);
+  }
+  return accounts;
+}
+
+std::optional<base::Error> Accounts::make(std::size_t count, const client::CallOptions& call) {
+  for (std::size_t i = 0; i < count; ++i) {
+    v1::CreateAccountRequest request;
+    request.set_name(fmt::format("{}-{}", prefix_, owned_.size() + 1));
+    request.set_password(random_text(kPasswordLength));
+    const auto outcome = client_.create_account(request, call);
+    if (const auto* const refused = std::get_if<client::Refused>(&outcome)) {
+      return refused->error;
+    }
+    Owned& owned = owned_.emplace_back(Owned{
+        .account = {.name = request.name(), .token = {}}, .password = request.password(), .request_id = {}});
+    if (const auto* const unknown = std::get_if<client::Unknown>(&outcome)) {
+      owned.request_id = unknown->request_id;
+      return unknown->error;
+    }
+    owned.account.token = std::get<client::Done<v1::CreateAccountResponse>>(outcome).answer.token();
+  }
+  return std::nullopt;
+}
+
+bool Accounts::remove(Owned& owned, const client::CallOptions& call) {
+  // If the outcome of CreateAccount is unknown, retry it to learn whether the account exists and get a token.
+  if (owned.account.token.empty()) {
+    v1::CreateAccountRequest request;
+    request.set_name(owned.account.name);
+    request.set_password(owned.password);
+    request.set_request_id(owned.request_id);
+    client::CallOptions again = call;
+    again.unknown_before = true;
+    const auto outcome = client_.create_account(request, again);
+    const auto* const done = std::get_if<client::Done<v1::CreateAccountResponse>>(&outcome);
+    if (done == nullptr) {
+      return std::holds_alternative<client::Refused>(outcome);  // A refusal means that there is no account.
+    }
+    owned.account.token = done->answer.token();
+  }
+  client_.set_token(owned.account.token);
+  v1::DeleteAccountRequest request;
+  request.set_password(owned.password);
+  return std::holds_alternative<client::Done<v1::DeleteAccountResponse>>(
+      client_.delete_account(request, call));
+}
+
+std::vector<AccountLeft> Accounts::remove(client::CallOptions call) {
+  const auto deadline = steady_clock::now() + call.timeout.value_or(std::chrono::seconds(10));
+  std::vector<AccountLeft> left;
+  // Delete the newest account first. In an empty chat the first account became the admin, and the last admin
+  // can only be deleted after all other accounts.
+  for (auto newest = owned_.rbegin(); newest != owned_.rend(); ++newest) {
+    Owned& owned = *newest;
+    call.timeout = std::max(std::chrono::ceil<std::chrono::milliseconds>(deadline - steady_clock::now()),
+                            std::chrono::milliseconds(0));
+    if (call.stop.stop_requested() || call.timeout->count() == 0 || !remove(owned, call)) {
+      left.push_back({.name = owned.account.name, .password = owned.password});
+    }
+  }
+  owned_.clear();
+  std::ranges::reverse(left);
+  return left;
+}
+
+}  // namespace parley::load

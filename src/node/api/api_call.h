@@ -1,0 +1,41 @@
+// ApiCall is a unary API call in the form in which the client sent it. A node whose state is unusable
+// forwards such calls to the leader (rule 16). This file also defines their size limits.
+#pragma once
+
+#include <cstddef>
+#include <string>
+
+#include "base/limits.h"
+#include "base/payload.h"
+#include "chat/model/access_types.h"
+
+namespace parley::node {
+
+struct ApiCall {
+  std::string method;     // For example "parley.v1.MessageService/ListMessages".
+  base::Payload request;  // The encoded request. For a write, it includes the request id.
+  std::string authorization;
+  std::string address;  // This field and the next two are copied from service::CallContext.
+  std::string user_agent;
+  bool is_operator = false;
+  bool operator==(const ApiCall&) const = default;
+};
+
+inline constexpr std::size_t kMaxMethodBytes = 256;
+inline constexpr std::size_t kMaxAuthorizationBytes = 16UL * 1024;
+inline constexpr std::size_t kMaxUserAgentBytes = 256;
+// The largest response is a page of 1 MiB plus one row. Clients accept no more than this limit.
+inline constexpr std::size_t kMaxAnswerBytes = 4UL * 1024 * 1024;
+
+// Messages above this size count as bulk traffic, which a busy link may reject. Only read responses get this
+// large, so an overload error can safely replace a bulk response that could not be sent.
+inline constexpr std::size_t kBulkAnswerBytes = 64UL * 1024;
+
+// Returns false if the call is too large to be forwarded to another node.
+[[nodiscard]] inline bool is_within_limits(const ApiCall& call) {
+  return call.method.size() <= kMaxMethodBytes && call.request.size_bytes() <= base::kMaxRequestBytes &&
+         call.authorization.size() <= kMaxAuthorizationBytes &&
+         call.address.size() <= chat::Origin::kMaxBytes && call.user_agent.size() <= kMaxUserAgentBytes;
+}
+
+}  // namespace parley::node

@@ -1,0 +1,253 @@
+// ChatNode is the interface through which the service layer uses a node: writes, reads, watches, searches,
+// admin operations and status. This file also defines the values and callbacks of that interface.
+//
+// Thread-safe. Every method returns at once and delivers its result through a callback. Callbacks run on the
+// node's own threads, so they must not block. The node must outlive the service and the gateway.
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "base/error.h"
+#include "base/ids.h"
+#include "blobs/environment.h"
+#include "chat/commands/command.h"
+#include "chat/model/command_result.h"
+#include "chat/model/event.h"
+#include "chat/model/session_token.h"
+#include "chat/query/reader.h"
+#include "chat/search/search_index.h"
+#include "node/api/admin_operation.h"
+#include "node/api/api_call.h"
+
+namespace parley::node {
+
+using Deadline = std::chrono::steady_clock::time_point;
+
+// Describes the state from which a read was answered. `age_ms` says how out of date that state may be. It is
+// nullopt if no read barrier has succeeded since this node started.
+struct AsOf {
+  base::Position position;
+  std::optional<std::uint32_t> age_ms;
+  base::ClusterId cluster_id;
+};
+
+enum class ReadMode : std::uint8_t { linearizable, stale };
+
+// Receives a CommandResult if the write was applied; its verdict says whether the write was done or refused.
+// Otherwise receives an error, whose outcome is either refused (this attempt had no effect) or unknown.
+using WriteCallback = std::move_only_function<void(base::Result<chat::CommandResult>)>;
+
+// Runs on a reader thread, inside a read transaction. The Reader is valid only during the call.
+using ReadCallback = std::move_only_function<void(base::Result<chat::Reader*>, const AsOf&)>;
+
+// Receives the events of one watch, in order of position. Calls for one watch never overlap. The first call
+// is a heartbeat with the position at which the watch starts, or a resync followed by such a heartbeat.
+//
+// A method returns false if the watcher's queue is full. The node then ends the watch, and the client resumes
+// it.
+class WatchSink {
+ public:
+  virtual ~WatchSink() = default;
+  [[nodiscard]] virtual bool on_event(const chat::SharedEvent& event) = 0;
+  // The watch has been served up to `position`. If the watch started ahead of this node, `position` is that
+  // start position, whereas `as_of` always describes this node's own state.
+  [[nodiscard]] virtual bool on_heartbeat(base::Position position, const AsOf& as_of, bool writable) = 0;
+  // Reports that the missed events cannot be replayed, so the client must reload its data.
+  [[nodiscard]] virtual bool on_resync(base::Position oldest_position) = 0;
+  // The last call. The watch ends because the session ended, the watcher is too slow or the node shuts down.
+  virtual void on_end(const base::Error& why) = 0;
+};
+
+// Keeps a watch open. After the Subscription is destroyed, its sink receives no more calls. It must not be
+// destroyed from inside a call to that sink.
+class Subscription {
+ public:
+  virtual ~Subscription() = default;
+};
+
+struct WatchStart {
+  chat::AccountId account;
+  chat::SessionHash session;
+  std::optional<base::Position> after;  // Resume after this position. If nullopt, start now.
+  std::string cluster_id;               // The id of a different cluster causes a resync.
+};
+
+// Receives the bytes of a backup (see backup/backup_format.h). Calls never overlap.
+class BackupSink {
+ public:
+  virtual ~BackupSink() = default;
+  // Returns true while earlier pieces are still unsent. The node then delays the next piece.
+  [[nodiscard]] virtual bool is_behind() = 0;
+  // Returns false if the receiver has gone away. `is_stale` is true if the read barrier before the backup
+  // failed, so the backup may lack the newest writes.
+  [[nodiscard]] virtual bool on_piece(std::string bytes, base::Position position, bool is_stale) = 0;
+  virtual void on_end(const base::Result<void>& end) = 0;
+};
+
+struct Found {
+  chat::Page<chat::Hit> hits;
+  bool is_complete = false;  // True if the search index is up to date with `position`.
+  base::Position position;
+};
+struct Search {
+  chat::SessionHash session;
+  chat::SearchQuery query;
+  chat::PageRequest page;
+  Deadline deadline;
+  std::move_only_function<void(base::Result<Found>)> done;
+};
+
+// One member of the cluster, as the reporting node sees it.
+struct PeerView {
+  base::NodeId id;
+  bool is_leader = false;
+  bool is_candidate = false;
+  bool is_voter = true;
+  std::string peer_address;
+  std::string client_address;
+  std::string http_address;
+  std::uint64_t match_index = 0;
+  std::optional<std::uint32_t> last_contact_ms;
+  bool healthy = false;
+  bool is_disk_full = false;  // A follower knows this only for itself. The leader knows it for all.
+  base::Incarnation incarnation;
+};
+struct LeaderChange {
+  std::uint64_t term = 0;
+  base::NodeId leader;
+  std::int64_t at_unix_ms = 0;
+  std::optional<std::uint32_t> gap_ms;  // Time since the last contact with the previous leader.
+};
+// Says whether a node's copies of files allow it to report ready (docs/protocol.md, rule 22).
+enum class BlobState : std::uint8_t {
+  current,
+  unconfirmed,  // The node has not caught up with the leader lately, so it cannot know which files exist.
+  catching_up,
+};
+struct NodeStatus {
+  base::ClusterId cluster_id;
+  base::NodeId self;
+  bool is_leader = false;
+  bool is_candidate = false;
+  std::uint64_t term = 0;
+  base::NodeId leader;  // None if no leader is known.
+  std::uint64_t commit_index = 0;
+  std::uint64_t applied_index = 0;
+  std::uint64_t log_entries = 0;
+  std::vector<PeerView> nodes;
+  bool writable = false;
+  // The newest chat command that every member has reported to support. A newer command in the log would stop
+  // the members that do not support it.
+  std::uint32_t newest_common_command = 0;
+  // Like `newest_common_command`, but ignores members that have sent no Hello since this node started.
+  std::uint32_t newest_common_of_heard = 0;
+  std::uint64_t acknowledged_writes = 0;
+  std::uint64_t log_writes = 0;                  // Synced log writes since this node started.
+  std::uint64_t log_write_us = 0;                // The total duration of those writes.
+  std::optional<std::uint64_t> disk_free_bytes;  // The smaller value, if log and state are on two disks.
+  bool is_disk_full = false;                     // This node has too little free space for client writes.
+  bool are_disks_full = false;                   // So many nodes lack free space that writes are refused.
+  std::vector<LeaderChange> leader_changes;      // The last 20, oldest first.
+  AsOf as_of;
+  bool is_removed = false;  // This node was removed from its cluster, and the process should exit.
+  // This node's log was rolled back (rule 14), and the process should exit. When restarted with the same
+  // options, the node empties its data folder and rejoins as a new incarnation.
+  bool begins_anew = false;
+  std::string trouble;  // Tells the operator what this node cannot do now, and why. Empty if all is well.
+  std::string alarm;    // Describes a problem that needs attention although the node works. May be empty.
+  std::uint32_t differing_nodes = 0;  // Nodes whose state differed in the last state comparison.
+  std::uint64_t lacking_blobs = 0;    // Blobs that this node could not fetch when it last tried.
+  BlobState blob_state = BlobState::current;
+  bool is_blob_disk_full = false;
+  // This node is a voter in its newest configuration, but does not know that its promotion is committed.
+  bool is_promotion_pending = false;
+};
+
+// A call that this node forwards to the leader because its own state is unusable.
+struct CallToLeader {
+  ApiCall call;
+  Deadline deadline;
+  bool is_write = false;
+  // True for reads and for writes with a request id. Other calls are never resent once the leader may have
+  // executed them.
+  bool is_repeatable = true;
+  bool may_have_happened = false;  // True if an earlier attempt of this write may have reached a log.
+};
+
+// Receives the encoded response, or an error.
+using ApiCallback = std::move_only_function<void(base::Result<std::string>)>;
+
+// Answers the calls that other nodes forward to this node while it is the leader. The service layer
+// implements it, and the node calls it on one of its own threads. The handler must answer locally or fail; it
+// never forwards a call again.
+class ApiHandler {
+ public:
+  virtual ~ApiHandler() = default;
+  virtual void on_call(ApiCall call, Deadline deadline, ApiCallback done) = 0;
+};
+
+// Returns true if the error means that the node's state is unusable, so another node must answer (rule 16).
+[[nodiscard]] inline bool is_state_broken(const base::Error& error) {
+  return error.trouble == base::NodeTrouble::state_failed ||
+         error.trouble == base::NodeTrouble::state_unreadable;
+}
+
+// Stores and fetches the bytes of files through blobs::BlobService. The caller must check permissions.
+class BlobDesk {
+ public:
+  virtual ~BlobDesk() = default;
+  virtual void put(blobs::Blob blob, Deadline deadline, blobs::PutDone done) = 0;
+  virtual void get(const base::BlobHash& hash, Deadline deadline, blobs::GetDone done) = 0;
+  // Makes every member compare its blobs with the state. If `verify_position` is set, each member reads all
+  // its blobs, once for that position. Otherwise each member only lists its blobs again, and the result is
+  // empty if this node knows of no files.
+  virtual void survey(base::Position read_for, Deadline deadline, blobs::SurveyDone done) = 0;
+};
+
+class ChatNode {
+ public:
+  virtual ~ChatNode() = default;
+
+  // Appends the command to the log and applies it. After a change of leader, the node proposes the same bytes
+  // again until the deadline (rule 6).
+  virtual void write(chat::Command command, Deadline deadline, WriteCallback done) = 0;
+  virtual void read(ReadMode mode, Deadline deadline, ReadCallback done) = 0;
+  [[nodiscard]] virtual std::unique_ptr<Subscription> watch(const WatchStart& start,
+                                                            std::shared_ptr<WatchSink> sink) = 0;
+  // Searches a state that is at least as new as the state that any earlier read saw.
+  virtual void search(Search search) {
+    search.done(
+        std::unexpected(base::refused(base::Code::unimplemented, "NO_SEARCH", "This node keeps no index.")));
+  }
+  // Returns true if the account has an open watch at any node.
+  [[nodiscard]] virtual bool is_present(chat::AccountId /*account*/) const { return false; }
+  [[nodiscard]] virtual BlobDesk& blobs() = 0;
+
+  // Forwards a call to the leader's service, following changes of leader until the deadline. Fails with
+  // RESOURCE_EXHAUSTED if too many calls are in flight.
+  virtual void call_leader(CallToLeader call, ApiCallback done) = 0;
+  // Sets the handler for calls that peers forward to this node. The node does not keep the handler alive.
+  virtual void set_api_handler(std::weak_ptr<ApiHandler> handler) = 0;
+
+  // Runs the operation if this node is the leader. A follower refuses it with `not_leader` and does not
+  // forward it. The caller must check permissions.
+  virtual void change_cluster(ClusterOrder order, Deadline deadline, OrderCallback done) = 0;
+  // Streams a backup of this node's state while the node keeps serving. Only one backup runs at a time. The
+  // caller must check permissions.
+  virtual void back_up(std::shared_ptr<BackupSink> sink) = 0;
+
+  [[nodiscard]] virtual NodeStatus status() const = 0;
+  // Returns nullopt before the cluster is bootstrapped. No tokens exist at that point.
+  [[nodiscard]] virtual std::optional<chat::TokenKey> token_key() const = 0;
+  // Returns this node's estimate of the cluster's wall time: the median of the voters' clocks if known, and
+  // otherwise its own clock. A new request id with this time lies inside the accepted window.
+  [[nodiscard]] virtual std::int64_t server_time_unix_ms() const = 0;
+};
+
+}  // namespace parley::node

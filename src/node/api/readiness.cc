@@ -1,0 +1,46 @@
+#include "node/api/readiness.h"
+
+#include <algorithm>
+
+namespace parley::node {
+namespace {
+
+// The second node of a cluster stays a learner until a third joins, so it must not wait for its promotion.
+bool is_second_of_two(const NodeStatus& status) {
+  return status.nodes.size() == 2 && std::ranges::count_if(status.nodes, &PeerView::is_voter) == 1;
+}
+
+}  // namespace
+
+bool is_confirmed_voter(const NodeStatus& status) {
+  return !status.is_promotion_pending && std::ranges::any_of(status.nodes, [&status](const PeerView& node) {
+    return node.id == status.self && node.is_voter;
+  });
+}
+
+std::vector<std::string> why_not_ready(const NodeStatus& status) {
+  std::vector<std::string> reasons;
+  if (status.cluster_id == base::ClusterId()) {
+    reasons.emplace_back("no cluster yet: it waits for the other nodes");
+  } else if (status.leader.is_none()) {
+    reasons.emplace_back("no leader");
+  } else if (!is_confirmed_voter(status) && !is_second_of_two(status)) {
+    // Until this node votes, stopping the next node could leave the cluster without a majority.
+    reasons.emplace_back("it does not vote yet: it has to catch up first");
+  }
+  if (!status.as_of.age_ms) {
+    reasons.emplace_back("no word from a majority since it started");
+  }
+  if (!status.trouble.empty()) {
+    reasons.push_back(status.trouble);
+  }
+  if (status.blob_state == BlobState::catching_up) {
+    reasons.emplace_back(
+        "this node is comparing its files with the other nodes and copying the missing ones");
+  } else if (status.blob_state == BlobState::unconfirmed && reasons.empty()) {
+    reasons.emplace_back("this node has not caught up with the leader yet");
+  }
+  return reasons;
+}
+
+}  // namespace parley::node

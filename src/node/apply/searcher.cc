@@ -1,0 +1,179 @@
+#include "node/apply/searcher.h"
+
+#include <spdlog/spdlog.h>
+
+#include "chat/model/errors.h"
+#include "node/storage/snapshot_files.h"
+#include "node/util/thread_name.h"
+
+namespace parley::node {
+namespace {
+
+constexpr std::size_t kWaitingSearches = 64;
+constexpr std::chrono::seconds kIndexLook{1};
+constexpr std::chrono::seconds kRestAfterFailure{10};
+// The longest time that a search waits for the index to catch up.
+constexpr std::chrono::milliseconds kCatchUpTime{700};
+// The node is busy if it applied more entries than this since the last poll.
+constexpr std::uint64_t kBusyEntries = 100;
+constexpr std::chrono::seconds kPurgeTimeAtStop{1};
+
+}  // namespace
+
+Searcher::Searcher(const StateFile& file, const ApplyProgress& progress, Ports ports)
+    : file_(file),
+      progress_(progress),
+      ports_(std::move(ports)),
+      queue_("searches", kWaitingSearches),
+      index_(file.path_of(kSearchFile)),
+      thread_([this](const std::stop_token& stop) { run(stop); }) {}
+
+void Searcher::submit(Search search) {
+  if (!queue_.try_push(std::move(search))) {
+    // NOLINTNEXTLINE(bugprone-use-after-move): a full queue leaves it untouched
+    search.done(std::unexpected(base::refused(base::Code::resource_exhausted, "OVERLOADED",
+                                              "Too many searches wait at this node. Try again.")));
+  }
+}
+
+void Searcher::stop() {
+  queue_.close();
+  thread_ = {};
+  for (Search& search : queue_.pop_all()) {
+    search.done(
+        std::unexpected(base::refused(base::NodeTrouble::shutting_down, "This node is shutting down.")));
+  }
+}
+
+void Searcher::run(const std::stop_token& stop) {
+  name_this_thread("search");
+  using Clock = std::chrono::steady_clock;
+  auto next_look = Clock::now() + kIndexLook;
+  std::uint64_t applied_at_look = 0;
+  bool has_work = false;
+  bool is_busy = false;
+  bool is_missed = false;  // A search got incomplete results, so index everything even if the node is busy.
+  while (!stop.stop_requested()) {
+    for (Search& search : queue_.pop_all_until(has_work || is_purge_due() ? Clock::now() : next_look)) {
+      search.deadline = stop.stop_requested() ? Deadline() : search.deadline;
+      auto found = answer(search);
+      is_missed = is_missed || (found && !found->is_complete);
+      search.done(std::move(found));
+    }
+    if (Clock::now() >= next_look) {
+      next_look = Clock::now() + kIndexLook;
+      const std::uint64_t applied = progress_.applied;
+      is_busy = applied > std::exchange(applied_at_look, applied) + kBusyEntries;
+      has_work = progress_.committed != complete_at_ || !index_.has_file();
+      if (!has_work) {
+        reader_.reset();  // An open connection would keep a replaced state file on the disk.
+      }
+    }
+    if (has_work) {
+      const auto progress = step(is_busy && !is_missed ? Scope::changes_only : Scope::everything);
+      has_work = progress && *progress != Progress::complete && ports_.has_space();
+      is_missed = is_missed && has_work;
+      if (!progress && !is_state_broken(progress.error())) {
+        spdlog::warn("{}", progress.error().message);
+        next_look = Clock::now() + kRestAfterFailure;
+      }
+    }
+    if (is_purge_due()) {
+      purge_step();
+    }
+  }
+  purge_before_stop();
+}
+
+bool Searcher::is_purge_due() const {
+  return purge_schedule_.is_due(std::chrono::steady_clock::now()) && index_.needs_purge() &&
+         ports_.has_space();
+}
+
+void Searcher::purge_step() {
+  const auto began = std::chrono::steady_clock::now();
+  const auto has_more = index_.purge_step();
+  purge_schedule_.on_step(began, std::chrono::steady_clock::now(), has_more.value_or(false));
+  if (!has_more) {
+    spdlog::warn("{}", has_more.error().message);
+    complete_at_ = 0;  // Forces another indexing step, which reopens the index.
+  }
+}
+
+// Purges deleted words without waiting for the schedule, because the node may stay stopped for a long time.
+void Searcher::purge_before_stop() {
+  const auto until = std::chrono::steady_clock::now() + kPurgeTimeAtStop;
+  const auto may_go_on = [&] { return std::chrono::steady_clock::now() < until && ports_.has_space(); };
+  bool has_changes = index_.has_file() && progress_.committed != complete_at_;
+  while (has_changes && may_go_on()) {
+    has_changes = step(Scope::changes_only).value_or(Progress::complete) != Progress::complete;
+  }
+  while (index_.needs_purge() && may_go_on()) {
+    purge_step();
+  }
+}
+
+base::Result<void> Searcher::begin_snapshot() {
+  const std::uint64_t committed = progress_.committed;
+  if (committed == 0) {
+    return std::unexpected(chat::state_unreadable("it is empty"));
+  }
+  if (const std::uint64_t newest = file_.opening(); std::exchange(opening_, newest) != newest || !reader_) {
+    reader_.reset();
+    auto opened = chat::Reader::open(file_.options());
+    if (!opened) {
+      return std::unexpected(chat::state_unreadable(opened.error().what));
+    }
+    reader_ = *std::move(opened);
+  }
+  if (!reader_->begin() || reader_->cluster_id() != ports_.cluster_id() ||
+      reader_->applied().value() < committed) {
+    reader_.reset();
+    return std::unexpected(chat::state_unreadable("it is being made again"));
+  }
+  return {};
+}
+
+base::Result<Searcher::Progress> Searcher::step(Scope scope) {
+  if (!ports_.has_space()) {
+    reader_.reset();  // An open connection would keep a replaced state file on the disk.
+    return Progress::behind;
+  }
+  if (const auto begun = begin_snapshot(); !begun) {
+    return std::unexpected(begun.error());
+  }
+  auto progress = index_.follow(*reader_, scope);
+  complete_at_ =
+      scope == Scope::everything && progress == Progress::complete ? reader_->applied().value() : 0;
+  reader_->end();
+  return progress;
+}
+
+base::Result<Found> Searcher::answer(const Search& search) {
+  const auto began = std::chrono::steady_clock::now();
+  if (began >= search.deadline) {
+    return std::unexpected(base::refused(base::Code::deadline_exceeded, "DEADLINE_EXCEEDED",
+                                         "The search was not answered in time."));
+  }
+  auto progress = step();
+  // Retries once, because a failed step deletes a damaged index file.
+  progress = progress ? progress : step();
+  while (progress == Progress::behind && ports_.has_space() &&
+         std::chrono::steady_clock::now() < began + kCatchUpTime) {
+    progress = step();
+  }
+  if (const auto begun = progress ? begin_snapshot() : std::unexpected(progress.error()); !begun) {
+    return std::unexpected(begun.error());
+  }
+  // The session is checked in the same read snapshot as the data (rule 4).
+  const auto caller = reader_->session(search.session);
+  auto hits = caller && *caller ? index_.find(*reader_, (*caller)->account, search.query, search.page)
+                                : std::unexpected(caller ? chat::session_ended() : caller.error());
+  reader_->end();
+  if (!hits) {
+    return std::unexpected(hits.error());
+  }
+  return Found{*std::move(hits), *progress != Progress::behind, reader_->applied()};
+}
+
+}  // namespace parley::node

@@ -1,0 +1,65 @@
+// The Searcher maintains the search index and answers searches, on its own thread. It updates the index by
+// reading the committed state, so it adds no work to the apply thread.
+//
+// While the node is busy, the Searcher does not index new messages, so that indexing does not slow down
+// sends. A search then brings the index up to date first. Edits and deletions are always indexed, and their
+// old words are purged from the index file.
+//
+// Any thread may call submit(). The searches' callbacks run on the search thread.
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <thread>
+
+#include "base/threads/bounded_queue.h"
+#include "chat/search/search_index.h"
+#include "node/api/chat_node.h"
+#include "node/apply/applier.h"
+#include "node/apply/live_state_file.h"
+#include "node/apply/search_purge_schedule.h"
+
+namespace parley::node {
+
+class Searcher {
+ public:
+  struct Ports {
+    std::function<base::ClusterId()> cluster_id;  // Returns the cluster id in the log.
+    // Returns false if the index would use disk space that the log may need.
+    std::function<bool()> has_space;
+  };
+  Searcher(const StateFile& file, const ApplyProgress& progress, Ports ports);
+  ~Searcher() { stop(); }
+  Searcher(const Searcher&) = delete;
+  Searcher& operator=(const Searcher&) = delete;
+
+  void submit(Search search);
+  // Joins the thread, and fails the searches that are still queued.
+  void stop();
+
+ private:
+  using Progress = chat::SearchIndex::Progress;
+  using Scope = chat::SearchIndex::Scope;
+
+  void run(const std::stop_token& stop);
+  [[nodiscard]] base::Result<void> begin_snapshot();
+  [[nodiscard]] base::Result<Progress> step(Scope scope = Scope::everything);
+  [[nodiscard]] bool is_purge_due() const;
+  void purge_step();
+  void purge_before_stop();
+  [[nodiscard]] base::Result<Found> answer(const Search& search);
+
+  const StateFile& file_;
+  const ApplyProgress& progress_;
+  const Ports ports_;
+  base::BoundedQueue<Search> queue_;
+  // The following fields are used only on the search thread.
+  chat::SearchIndex index_;
+  std::unique_ptr<chat::Reader> reader_;
+  std::uint64_t opening_ = 0;
+  std::uint64_t complete_at_ = 0;  // The index is up to date as of this position. Zero if unknown.
+  PurgeSchedule purge_schedule_;
+  std::jthread thread_;
+};
+
+}  // namespace parley::node

@@ -1,0 +1,33 @@
+// Decides, from the hashes that nodes reported for one CompareStates entry, which state is correct and which
+// nodes differ from it (docs/protocol.md, rule 13). Each node runs this function itself, and nodes with the
+// same reports reach the same verdict.
+//
+// A report has two hashes. The incremental hash is updated as entries are applied, so it describes the rows
+// that the log should have produced. The recomputed hash is calculated from the rows that are actually there.
+#pragma once
+
+#include <map>
+#include <optional>
+
+#include "chat/state_machine.h"
+#include "node/api/admin_operation.h"
+#include "raft/types.h"
+
+namespace parley::node {
+
+using ToldStates = std::map<raft::Member, chat::CountedState>;
+
+struct StateVerdict {
+  // The correct hash, if one is known. A majority of the voters reported it as their incremental hash, and at
+  // least half of the voters recomputed it from their rows.
+  std::optional<chat::StateHash> right;
+  // True if the hashes differ and none of them qualifies as correct.
+  bool is_disputed = false;
+
+  // Returns how the state of the node that sent `report` compares with the correct state.
+  [[nodiscard]] Likeness of(const chat::CountedState& told) const;
+};
+
+[[nodiscard]] StateVerdict judge(const ToldStates& told, const raft::Configuration& members);
+
+}  // namespace parley::node

@@ -1,0 +1,29 @@
+// LeaderHistory records the most recent changes of leader that this node has seen, and how long the cluster
+// was without a leader each time. Passive. Used only on the core thread.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <vector>
+
+#include "node/api/chat_node.h"
+#include "node/log/ordered_log.h"
+#include "node/requests/pending_requests.h"
+
+namespace parley::node {
+
+class LeadershipLog {
+ public:
+  void on_status(const LogStatus& status, std::int64_t wall_unix_ms, SteadyTime now);
+  // Call this when a message from the current leader arrives. The leader itself calls it while its lease
+  // holds.
+  void heard_leader(SteadyTime now) { heard_at_ = now; }
+  // Returns the last 20 changes, oldest first.
+  [[nodiscard]] const std::vector<LeaderChange>& changes() const { return changes_; }
+
+ private:
+  std::vector<LeaderChange> changes_;
+  std::optional<SteadyTime> heard_at_;
+};
+
+}  // namespace parley::node

@@ -1,0 +1,42 @@
+// BlobReadiness decides when a node must catch up with blobs (docs/protocol.md, rule 22): after it starts,
+// after it was out of contact with the leader, and after it becomes a voter. It connects the core loop, which
+// sees those events, with the blob thread, which does the work. Thread-safe.
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <mutex>
+#include <optional>
+
+#include "node/api/chat_node.h"
+
+namespace parley::node {
+
+// A node whose state is older than this may have missed uploads. The limit is longer than an election, so a
+// failover takes no node out of service, and shorter than the time after which a silent voter is demoted.
+inline constexpr std::chrono::milliseconds kLongestAbsence{5'000};
+
+// A node catches up even if its state refers to no file, because the chat's first upload may not have been
+// applied on this node yet.
+class BlobReadiness {
+ public:
+  // The core loop calls this before it publishes `status`. `age_ms` is the age of this node's state, as in
+  // AsOf. Returns true if the blob thread must be woken to call take_request().
+  [[nodiscard]] bool observe(const NodeStatus& status, std::optional<std::uint32_t> age_ms);
+
+  // Returns true if the blob thread must begin a catch-up now.
+  [[nodiscard]] bool take_request();
+  // The blob thread calls this after each step, to report whether it is still catching up.
+  void set_behind(bool is_behind);
+
+  [[nodiscard]] BlobState state(std::optional<std::uint32_t> age_ms) const;
+
+ private:
+  mutable std::mutex mutex_;
+  bool was_absent_ = true;
+  bool was_voter_ = false;
+  bool is_requested_ = false;
+  bool is_behind_ = false;
+};
+
+}  // namespace parley::node

@@ -1,0 +1,84 @@
+#include "node/log/cluster_clock.h"
+
+#include <algorithm>
+#include <vector>
+
+#include "base/limits.h"
+
+namespace parley::node {
+namespace {
+
+// A clock counts as slow only if it is this far behind the log, because late heartbeat responses also make
+// clocks look slow. The tolerance is half of the lag at which request ids from clients with correct clocks
+// would be rejected as too far in the future.
+constexpr std::int64_t kOffsetsDiffer_ms = base::kMaxRequestIdAhead_ms / 2;
+
+std::int64_t steady_ms(SteadyTime now) {
+  return std::chrono::duration_cast<std::chrono::milliseconds>(now.time_since_epoch()).count();
+}
+
+}  // namespace
+
+void ClusterClock::saw(const chat::Stamp& stamp) {
+  if (stamp.cluster_time_ms > last_in_log_.cluster_time_ms) {
+    last_in_log_ = stamp;
+  }
+}
+
+void ClusterClock::became_leader(SteadyTime now) {
+  leading_since_ = now;
+  cluster_time_at_start_ms_ = last_in_log_.cluster_time_ms;
+}
+
+void ClusterClock::own_wall(std::int64_t unix_ms, SteadyTime now) {
+  own_offset_ms_ = unix_ms - steady_ms(now);
+}
+
+void ClusterClock::voter_wall(base::NodeId voter, std::int64_t unix_ms, SteadyTime now) {
+  voter_offsets_ms_[voter] = unix_ms - steady_ms(now);
+}
+
+void ClusterClock::leader_wall(std::int64_t unix_ms, SteadyTime now) {
+  leader_offset_ms_ = unix_ms - steady_ms(now);
+}
+
+std::optional<std::int64_t> ClusterClock::median_offset_ms(SteadyTime now) const {
+  std::vector<std::int64_t> offsets;
+  if (own_offset_ms_) {
+    offsets.push_back(*own_offset_ms_);
+  }
+  for (const auto& [voter, offset_ms] : voter_offsets_ms_) {
+    offsets.push_back(offset_ms);
+  }
+  if (offsets.empty()) {
+    return std::nullopt;
+  }
+  std::ranges::sort(offsets);
+  const std::int64_t lower = offsets[(offsets.size() - 1) / 2];
+  // With an even number of clocks (for example, when one of three nodes is down), either middle value may be
+  // the wrong one. Use the lower value, unless it is clearly behind the wall time in the log. The tolerance
+  // is needed because a late response makes the lower value lag slightly. Without it, the upper value would
+  // be chosen once, enter the log, and then win forever.
+  const bool is_behind = steady_ms(now) + lower + kOffsetsDiffer_ms < last_in_log_.wall_unix_ms;
+  return is_behind ? offsets[offsets.size() / 2] : lower;
+}
+
+chat::Stamp ClusterClock::stamp(SteadyTime now) const {
+  return {.cluster_time_ms = cluster_time_ms(now), .wall_unix_ms = wall_unix_ms(now, true)};
+}
+
+std::int64_t ClusterClock::cluster_time_ms(SteadyTime now) const {
+  const std::int64_t elapsed_ms =
+      std::chrono::duration_cast<std::chrono::milliseconds>(now - leading_since_).count();
+  return std::max(last_in_log_.cluster_time_ms, cluster_time_at_start_ms_ + elapsed_ms);
+}
+
+std::int64_t ClusterClock::wall_unix_ms(SteadyTime now, bool is_leader) const {
+  // A new leader keeps using the previous leader's wall time until another voter has reported its clock.
+  if (leader_offset_ms_ && (!is_leader || voter_offsets_ms_.empty())) {
+    return steady_ms(now) + *leader_offset_ms_;
+  }
+  return steady_ms(now) + median_offset_ms(now).value_or(0);
+}
+
+}  // namespace parley::node

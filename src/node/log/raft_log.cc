@@ -1,0 +1,188 @@
+#include "node/log/raft_log.h"
+
+#include <utility>
+#include <variant>
+
+#include "base/ensure.h"
+#include "raft/membership.h"
+
+namespace parley::node {
+namespace {
+
+std::int64_t to_us(SteadyTime time) {
+  return std::chrono::duration_cast<std::chrono::microseconds>(time.time_since_epoch()).count();
+}
+
+}  // namespace
+
+RaftLog::RaftLog(raft::Core core, std::chrono::milliseconds tick, RaftWorld& world)
+    : core_(std::move(core)),
+      world_(world),
+      ranked_campaign_(
+          core_.config().seed,
+          std::chrono::microseconds(tick * core_.config().timing.election_timeout_ticks).count()) {}
+
+std::expected<LogPlace, ProposeRefusal> RaftLog::propose(base::Payload entry) {
+  const auto index = core_.propose(std::move(entry));
+  if (index) {
+    return LogPlace{*index, core_.term()};
+  }
+  switch (index.error()) {
+    case raft::ProposeError::not_leader:
+      return std::unexpected(ProposeRefusal::not_leader);
+    case raft::ProposeError::overloaded:
+      return std::unexpected(ProposeRefusal::overloaded);
+    case raft::ProposeError::transferring:
+      return std::unexpected(ProposeRefusal::handing_over);
+  }
+  base::stop_process("a refusal of a kind that is not known");
+}
+
+void RaftLog::barrier(std::uint64_t barrier_id) { core_.read(barrier_id); }
+
+void RaftLog::applied(base::Position position) { core_.applied(position); }
+
+void RaftLog::may_lead(bool allowed) { fitness_.can_apply(allowed); }
+
+LogStatus RaftLog::status() const {
+  const raft::Role role = core_.role();
+  return {.is_leader = role == raft::Role::leader,
+          .is_candidate = role == raft::Role::candidate || role == raft::Role::pre_candidate,
+          .term = core_.term(),
+          .leader = core_.leader(),
+          .commit = core_.commit_index(),
+          .last = core_.last_index(),
+          .stored = core_.stored_index(),
+          .can_commit = core_.lease_holds() && core_.term_has_commit()};
+}
+
+void RaftLog::found(const raft::Founding& founding) { core_.found(founding); }
+
+void RaftLog::step(const raft::Message& message) {
+  is_asked_for_pre_vote_ =
+      is_asked_for_pre_vote_ || std::holds_alternative<raft::PreVoteRequest>(message.body);
+  core_.step(message);
+}
+
+void RaftLog::heard(const raft::Member& from) {
+  if (core_.leader() == from) {
+    silent_ticks_ = 0;
+  }
+}
+
+std::optional<raft::Member> RaftLog::silent_leader() const {
+  const std::uint64_t timeout_ticks = core_.config().timing.election_timeout_ticks;
+  const bool is_silent = core_.role() == raft::Role::follower && 3 * silent_ticks_ >= 2 * timeout_ticks;
+  return is_silent ? core_.leader() : std::nullopt;
+}
+
+void RaftLog::tick() {
+  ++silent_ticks_;
+  core_.tick();
+  fitness_.tick(core_);
+}
+
+void RaftLog::persisted(std::uint64_t batch_number) {
+  fitness_.batch_stored(batch_number);
+  core_.persisted(batch_number);
+  stored_batch_ = batch_number;
+}
+
+void RaftLog::fetched(const raft::FetchRequest& request, std::vector<raft::Entry> entries) {
+  core_.fetched(request, std::move(entries));
+}
+
+void RaftLog::connection_lost(const raft::Member& peer, const raft::Candidacies& candidacies,
+                              SteadyTime now) {
+  if (core_.leader() != peer) {
+    return;
+  }
+  core_.forget_leader();
+  ranked_campaign_.begin(core_, peer, candidacies, to_us(now));
+}
+
+std::optional<LogPlace> RaftLog::change_members(const raft::Configuration& next) {
+  const auto index = core_.propose_configuration(next);
+  return index ? std::optional(LogPlace{*index, core_.term()}) : std::nullopt;
+}
+
+bool RaftLog::install(const raft::CompactionPoint& point) {
+  if (!core_.install(point)) {
+    return false;
+  }
+  install_batch_ = UINT64_MAX;  // take_output() sets the real number when the batch is submitted.
+  return true;
+}
+
+std::optional<SteadyTime> RaftLog::next_wakeup() const {
+  const auto due_us = ranked_campaign_.due_us();
+  return due_us ? std::optional(SteadyTime(std::chrono::microseconds(*due_us))) : std::nullopt;
+}
+
+void RaftLog::campaign_if_alone() {
+  const raft::Configuration& configuration = core_.configuration();
+  const std::vector<raft::Member> alone = {core_.config().self};
+  if (raft::all_members(configuration) == alone) {
+    core_.campaign();
+  }
+}
+
+bool RaftLog::has_batch_under_way() const {
+  return fitness_.has_batches_under_way() ||
+         (core_.role() == raft::Role::leader && core_.commit_index() < core_.last_index());
+}
+
+void RaftLog::offer_batches() {
+  while (!unoffered_batches_.empty() && world_.store(unoffered_batches_.front())) {
+    unoffered_batches_.pop_front();
+  }
+}
+
+void RaftLog::offer_fetches() {
+  while (!unoffered_fetches_.empty() && world_.fetch(unoffered_fetches_.front())) {
+    unoffered_fetches_.pop_front();
+  }
+}
+
+LogOutput RaftLog::take_output(SteadyTime now) {
+  // If another node has just asked for a pre-vote, send the response before starting a campaign of our own.
+  if (!std::exchange(is_asked_for_pre_vote_, false) && ranked_campaign_.take_turn(core_, to_us(now))) {
+    core_.campaign();
+  }
+  raft::Output output = core_.take_output();
+  // 1. Send the messages. They need not wait for the disk, because the core holds back every message that
+  // does until on_persisted(). For example, a leader sends entry 5 while its own disk is still writing that
+  // entry, but a follower's acknowledgement of entry 5 comes out of a later call.
+  for (raft::Message& message : output.messages) {
+    if (const auto* answer = std::get_if<raft::PreVoteResponse>(&message.body);
+        answer != nullptr && answer->granted) {
+      ranked_campaign_.give_way(to_us(now));
+    }
+    world_.send(std::move(message));
+  }
+  // 2. Submit the batch. The disk thread writes batches in order, with one sync for all that are waiting, and
+  // on_persisted() then reports the batch number.
+  if (output.store) {
+    fitness_.batch_leaves(output.store->number);
+    if (output.store->installed) {
+      install_batch_ = output.store->number;
+    }
+    unoffered_batches_.push_back(std::move(*output.store));
+  }
+  offer_batches();
+  for (raft::FetchRequest& request : output.fetches) {
+    unoffered_fetches_.push_back(std::move(request));
+  }
+  offer_fetches();
+  snapshot_wanted_ = std::move(output.snapshot);
+  // 3. Return the entries that may be applied: those that are committed *and* stored on this node.
+  LogOutput result{
+      .committed = std::move(output.committed), .barriers = {}, .status_changed = output.leadership_changed};
+  result.barriers.reserve(output.reads.size());
+  for (const raft::ReadReady& read : output.reads) {
+    result.barriers.push_back({read.read_id, read.index});
+  }
+  return result;
+}
+
+}  // namespace parley::node

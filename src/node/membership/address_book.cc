@@ -1,0 +1,138 @@
+#include "node/membership/address_book.h"
+
+#include <algorithm>
+#include <set>
+#include <utility>
+
+#include "raft/membership.h"
+
+namespace parley::node {
+namespace {
+
+constexpr std::size_t kMaxHeard = 64;
+
+}  // namespace
+
+bool AddressBook::is_listed(base::NodeId id) const {
+  return std::ranges::find(listed_, id, &ListedNode::id) != listed_.end();
+}
+
+void AddressBook::heard(const Hello& hello) {
+  std::erase_if(heard_, [&](const Heard& known) { return known.id == hello.self.id; });
+  heard_.push_back({hello.self.id, hello.peer_address, hello.has_state()});
+  if (heard_.size() > kMaxHeard) {
+    // Evict the oldest unlisted peer, so that made-up ids cannot push out a listed one. An evicted peer that
+    // really exists will send another Hello.
+    const auto oldest =
+        std::ranges::find_if(heard_, [this](const Heard& known) { return !is_listed(known.id); });
+    heard_.erase(oldest == heard_.end() ? heard_.begin() : oldest);
+  }
+}
+
+void AddressBook::relayed(const std::vector<ListedNode>& nodes, const raft::Configuration& members) {
+  for (const ListedNode& node : nodes) {
+    relayed_[node.id] = node.peer_address;
+  }
+  const std::vector<raft::Member> all = raft::all_members(members);
+  std::erase_if(relayed_, [&](const auto& known) {
+    return std::ranges::find(all, known.first, &raft::Member::id) == all.end();
+  });
+}
+
+std::vector<ListedNode> AddressBook::to_relay(const std::map<base::NodeId, raft::Member>& connected,
+                                              const raft::Configuration& members) const {
+  std::vector<ListedNode> nodes;
+  for (const Heard& node : heard_) {
+    const auto link = connected.find(node.id);
+    if (link != connected.end() && raft::is_member(members, link->second)) {
+      nodes.push_back({node.id, node.address});
+    }
+  }
+  return nodes;
+}
+
+void AddressBook::logged(std::vector<chat::NodeAddresses> nodes) {
+  for (chat::NodeAddresses& node : nodes) {
+    const base::NodeId id = node.node;
+    // A new announcement is more recent than an address that was relayed before it.
+    if (const auto* before = find_logged(id);
+        before != nullptr && before->peer_address != node.peer_address) {
+      relayed_.erase(id);
+    }
+    logged_[id] = std::move(node);
+  }
+}
+
+std::vector<std::string> AddressBook::addresses(base::NodeId id) const {
+  std::vector<std::string> result;
+  const auto add = [&result](const std::string& address) {
+    if (!address.empty() && std::ranges::find(result, address) == result.end()) {
+      result.push_back(address);
+    }
+  };
+  if (const auto heard = std::ranges::find(heard_, id, &Heard::id); heard != heard_.end()) {
+    add(heard->address);
+  }
+  if (const auto reported = relayed_.find(id); reported != relayed_.end()) {
+    add(reported->second);
+  }
+  if (const auto listed = std::ranges::find(listed_, id, &ListedNode::id); listed != listed_.end()) {
+    add(listed->peer_address);
+  }
+  if (const auto* logged = find_logged(id)) {
+    add(logged->peer_address);
+  }
+  return result;
+}
+
+std::string AddressBook::peer_address(base::NodeId id) const {
+  const std::vector<std::string> all = addresses(id);
+  return all.empty() ? "" : all.front();
+}
+
+const chat::NodeAddresses* AddressBook::find_logged(base::NodeId id) const {
+  const auto found = logged_.find(id);
+  return found == logged_.end() ? nullptr : &found->second;
+}
+
+std::vector<PeerAddresses> AddressBook::peers(const raft::Configuration& members,
+                                              const std::optional<raft::Member>& leader,
+                                              bool has_state) const {
+  std::set<base::NodeId> ids;
+  if (has_state) {
+    for (const auto* list : {&members.voters, &members.outgoing_voters, &members.learners}) {
+      for (const raft::Member& member : *list) {
+        ids.insert(member.id);
+      }
+    }
+  } else {
+    for (const ListedNode& node : listed_) {
+      ids.insert(node.id);
+    }
+  }
+  // The leader may be in neither the configuration nor the `--cluster` list. This node must still dial it, to
+  // answer the entries or the snapshot that it sends.
+  for (const Heard& node : heard_) {
+    if (node.has_state && (!has_state || !leader || leader->id == node.id)) {
+      ids.insert(node.id);
+    }
+  }
+  ids.erase(self_);
+  std::vector<PeerAddresses> result;
+  for (const base::NodeId id : ids) {
+    std::vector<std::string> all = addresses(id);
+    if (!all.empty()) {
+      result.push_back({id, std::move(all)});
+    }
+  }
+  // Also dial the `--join` addresses while this node has an empty log, knows no announced peer addresses, or
+  // has no leader. In the last case, every other address that it knows may be out of date.
+  if (!has_state || logged_.empty() || !leader) {
+    for (const std::string& address : join_) {
+      result.push_back({.id = {}, .addresses = {address}});
+    }
+  }
+  return result;
+}
+
+}  // namespace parley::node

@@ -1,0 +1,66 @@
+// AddressBook records where each peer can be reached. The sources are the peer's own Hello, other members
+// that are connected to the peer, the `--cluster` list, and the log (AnnounceNode). All addresses are tried,
+// and the node that answers proves its identity, so a cluster whose addresses have all changed can reconnect.
+// A node with an empty log or without a leader also dials the `--join` addresses.
+//
+// Used only by the core loop, on the network thread.
+#pragma once
+
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "chat/query/reader.h"
+#include "node/peer/peer_message.h"
+#include "node/peer/transport.h"
+#include "raft/types.h"
+
+namespace parley::node {
+
+class AddressBook {
+ public:
+  AddressBook(base::NodeId self, std::vector<ListedNode> listed, std::vector<std::string> join = {})
+      : self_(self), listed_(std::move(listed)), join_(std::move(join)) {}
+
+  void heard(const Hello& hello);
+  // Records addresses that another member has reported. Addresses of nodes outside `members` are ignored.
+  void relayed(const std::vector<ListedNode>& nodes, const raft::Configuration& members);
+  // Records the addresses that nodes have announced through the log.
+  void logged(std::vector<chat::NodeAddresses> nodes);
+  // Returns the peers to dial. `has_state` is false while this node's log is empty. Such a node dials the
+  // `--cluster` list, the `--join` addresses, and every known peer that has a log. Any other node dials the
+  // members and the leader, which may be missing from an outdated configuration. While it has no leader, it
+  // also dials every known peer that has a log.
+  [[nodiscard]] std::vector<PeerAddresses> peers(const raft::Configuration& members,
+                                                 const std::optional<raft::Member>& leader,
+                                                 bool has_state) const;
+  // Returns the addresses that the `connected` members sent in their own Hellos, to be relayed to other
+  // members.
+  [[nodiscard]] std::vector<ListedNode> to_relay(const std::map<base::NodeId, raft::Member>& connected,
+                                                 const raft::Configuration& members) const;
+  // Returns null if the node has not announced its addresses through the log.
+  [[nodiscard]] const chat::NodeAddresses* find_logged(base::NodeId id) const;
+  // Returns the address that is most likely to be current, or an empty string if none is known.
+  [[nodiscard]] std::string peer_address(base::NodeId id) const;
+
+ private:
+  struct Heard {
+    base::NodeId id;
+    std::string address;
+    bool has_state = false;
+  };
+
+  [[nodiscard]] bool is_listed(base::NodeId id) const;
+  [[nodiscard]] std::vector<std::string> addresses(base::NodeId id) const;
+
+  const base::NodeId self_;
+  const std::vector<ListedNode> listed_;
+  const std::vector<std::string> join_;
+  // The newest is last. The size is bounded, because a node with an empty log can send a Hello under any id.
+  std::vector<Heard> heard_;
+  std::map<base::NodeId, std::string> relayed_;
+  std::map<base::NodeId, chat::NodeAddresses> logged_;
+};
+
+}  // namespace parley::node

@@ -1,0 +1,39 @@
+// DuplicateProcessGuard ensures that only one process acts as each member (docs/protocol.md, rule 14). If an
+// operator copies a data folder or a whole machine, two processes can have the same node id and incarnation,
+// and could vote twice.
+//
+// Each process run has a random id. The guard accepts the process that this node's own link is connected to.
+// Once that link connects to a different process, as it does after a normal restart, the earlier process is
+// never accepted again.
+//
+// Not thread-safe. Admission owns it and protects it with a mutex.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <set>
+
+#include "node/peer/peer_message.h"
+
+namespace parley::node {
+
+class Processes {
+ public:
+  void link_up(const Speaker& to);
+  void link_down(const raft::Member& to);
+
+  // Returns false if a different process acts as this member.
+  [[nodiscard]] bool may_speak(const Speaker& who) const;
+
+ private:
+  struct Known {
+    std::uint64_t newest = 0;
+    bool is_linked = false;
+    // Ids of replaced processes. The ids are random and do not show their age, so an arbitrary one is dropped
+    // when the set is full.
+    std::set<std::uint64_t> before;
+  };
+  std::map<raft::Member, Known> known_;
+};
+
+}  // namespace parley::node

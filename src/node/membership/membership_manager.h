@@ -1,0 +1,135 @@
+// MembershipManager carries out changes of membership and leadership. They have three sources: the leader's
+// raft::MembershipPolicy, admin operations, and nodes with an empty log that ask to join. A follower forwards
+// such join requests to the leader.
+//
+// It also exchanges messages with two kinds of nodes that cannot learn their status from the log: nodes that
+// were removed while they were offline, and nodes whose log was rolled back.
+//
+// Passive. Used only by the core loop, on the network thread.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <optional>
+#include <set>
+#include <variant>
+#include <vector>
+
+#include "node/log/raft_log.h"
+#include "node/peer/peer_message.h"
+#include "node/requests/pending_requests.h"
+#include "node/util/steady_time.h"
+#include "raft/policy/membership_policy.h"
+
+namespace parley::node {
+
+// What a peer's message revealed about this node's own membership. `may_wipe` means that the cluster no
+// longer depends on this node's rolled-back log, so the node may delete its data and rejoin.
+enum class Standing : std::uint8_t { unchanged, removed, may_begin_anew };
+
+// Whether a Hello came from the node that it describes, or was forwarded by another node.
+enum class HeardFrom : std::uint8_t { itself, another };
+
+class MemberKeeper {
+ public:
+  using Send = std::move_only_function<bool(base::NodeId, PeerMessage)>;
+
+  // `priority` is this node's priority for leadership.
+  MemberKeeper(RaftLog& log, Send send, std::uint32_t priority, raft::StewardshipLimits limits);
+
+  // Records a Hello. A Hello of a node with an empty log is a request to join. `is_announced` is true if the
+  // log contains the node's address. Until it does, a member's Hello is forwarded to the leader, so that the
+  // leader can reach the member.
+  void heard(const Hello& hello, bool is_announced, HeardFrom whom, SteadyTime now);
+  // Records that the log now contains the address of node `id`.
+  void announced(base::NodeId id);
+  // Records a node that has this cluster's data but is not a member. Either its Hello was rejected, or it was
+  // removed after its last Hello.
+  void heard_stranger(const Hello& hello, SteadyTime now);
+  void heard_stranger(const raft::Member& member, SteadyTime now);
+  // Handles a message of the exchange by which a node learns that it was removed, or that it may wipe its
+  // data.
+  [[nodiscard]] Standing on_removal(const raft::Member& from, const Removal& said, SteadyTime now);
+  // Records whether a node, which may be this one, has enough free space and a usable state.
+  void is_sound(base::NodeId id, bool is_sound) { candidacies_[id].is_sound = is_sound; }
+  // Forgets the peers' health, because reports from an earlier term may be out of date.
+  void begins_to_lead();
+  // Records that `peer` rejected this node's Hello. If an operator is adding `peer`, this shows that it
+  // already has data of its own.
+  void refused_by(base::NodeId peer);
+  // Starts an admin operation. Its callback runs when the outcome is known.
+  void order(PendingOrder order, SteadyTime now);
+  // Must be called on each tick, after RaftLog::tick().
+  void tick(SteadyTime now);
+  // Gives up leadership without waiting for the next tick if this node is no longer eligible to lead.
+  void look_at_fitness();
+  [[nodiscard]] const raft::Candidacies& candidacies() const { return candidacies_; }
+  [[nodiscard]] bool speaks_newest_protocol(base::NodeId id) const;
+  // Records whether a follower reports that it is eligible to lead.
+  void heard_fitness(base::NodeId id, bool is_fit) { candidacies_[id].is_fit = is_fit; }
+  void stop();
+
+  // Returns the ids and addresses of the non-members that the leader must dial: nodes that an operator is
+  // adding, and nodes that may not know that they were removed.
+  [[nodiscard]] std::map<base::NodeId, std::string> guests() const;
+  // Returns the Hellos of the joining nodes that are already in the configuration.
+  [[nodiscard]] std::vector<Hello> taken_in() const;
+
+ private:
+  // A node that asks to join, a member whose address is not in the log yet, or a non-member with this
+  // cluster's data.
+  struct Newcomer {
+    Hello hello;
+    SteadyTime heard_at;
+    SteadyTime told_at;  // When the last message about this node was sent.
+    HeardFrom whom = HeardFrom::itself;
+    bool is_too_many = false;  // The warning that the cluster is full has been logged for this node.
+  };
+  // An admin operation in progress. While `change` and `next_leader` are both empty, it is waiting for an
+  // earlier change to finish, or for the node to be added to connect.
+  struct Ordered {
+    PendingOrder what;
+    std::optional<LogPlace> change;  // The entry that changes the configuration.
+    std::optional<raft::Member> next_leader;
+    bool is_wrong_node = false;  // The node to be added has rejected this node's Hello.
+  };
+
+  void tell_members();
+  void take_in(SteadyTime now);
+  [[nodiscard]] bool is_barred(const Hello& hello, HeardFrom whom) const;
+  void note_who_left(SteadyTime now);
+  void ask_strangers(SteadyTime now);
+  [[nodiscard]] bool has_live_member(base::NodeId id) const;
+  void heard_of_loss(const raft::Member& from, SteadyTime now);
+  [[nodiscard]] bool knows_members() const;
+  [[nodiscard]] bool can_all_read_who_left(const raft::Configuration& members) const;
+  void tell(Newcomer& newcomer, SteadyTime now);
+  // These return the operation's outcome, or nullopt if the operation is still in progress.
+  [[nodiscard]] std::optional<OrderOutcome> go_on(Ordered& ordered, SteadyTime now);
+  [[nodiscard]] std::optional<OrderOutcome> begin(Ordered& ordered);
+  [[nodiscard]] bool is_taken_in(const ClusterOrder& order) const;
+  [[nodiscard]] raft::StewardAnswer ask_steward(const ClusterOrder& order) const;
+  // Executes a decision of the membership policy. Returns the position of the new configuration entry, or
+  // nullopt if the decision was about leadership or Raft rejected the change.
+  std::optional<LogPlace> carry_out(const raft::Decision& decision);
+
+  RaftLog& log_;
+  Send send_;
+  raft::Stewardship steward_;
+  raft::Candidacies candidacies_;
+  std::map<base::NodeId, Hello> members_said_;  // The last Hello of each node, including non-members.
+  std::map<base::NodeId, Newcomer> newcomers_;
+  std::map<base::NodeId, Newcomer> strangers_;
+  std::vector<Ordered> orders_;
+  raft::Configuration committed_;  // The newest committed configuration as of the last tick.
+  // When each id last left the configuration without being replaced by a new incarnation.
+  std::map<base::NodeId, SteadyTime> removed_at_;
+  // Members that have left the cluster for good. They are tracked because nodes that were offline may still
+  // forward their old Hellos. The configuration in the log lists them too, once every member's release can
+  // read that list.
+  std::set<raft::Member> left_;
+  raft::Configuration told_;  // The configuration that was last written to the log output.
+};
+
+}  // namespace parley::node

@@ -1,0 +1,59 @@
+// Admission checks a peer's Hello to decide whether the peer may exchange messages with this node
+// (docs/protocol.md, rules 1 and 2). Normally it admits only members of this cluster, in the incarnation that
+// the configuration names. While this node's log is empty, it admits nodes that have a log, and nodes that
+// were started with the same `--cluster` list.
+//
+// Thread-safe. The transport calls check(), and the core loop updates the cluster id and the members.
+#pragma once
+
+#include <expected>
+#include <mutex>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "node/membership/duplicate_process_guard.h"
+#include "node/peer/peer_message.h"
+#include "raft/types.h"
+
+namespace parley::node {
+
+class Admission {
+ public:
+  // `cluster_id` is none if this node's log is empty.
+  Admission(raft::Member self, std::vector<ListedNode> listed, base::ClusterId cluster_id,
+            raft::Configuration members);
+
+  void joined(const base::ClusterId& cluster_id);
+  void set_members(const raft::Configuration& members);
+  // Sets the non-members that are admitted anyway, for example so that the leader can notify them of their
+  // removal.
+  void set_guests(std::set<base::NodeId> guests);
+  // Sets whether this node's configuration may be out of date, as when it has no leader or does not know its
+  // leader as a member. While that is so, every node of this cluster is admitted, because it may be a new
+  // member that has to lead.
+  void may_be_behind(bool is_behind);
+
+  // These pass this node's outgoing links to the DuplicateProcessGuard, which detects two processes that run
+  // as the same member from copies of one data folder.
+  void link_up(const Speaker& to);
+  void link_down(const raft::Member& to);
+  [[nodiscard]] bool may_speak(const Speaker& who) const;
+
+  // Returns an error if the peer is rejected. The message is meant for the operators of both nodes.
+  [[nodiscard]] std::expected<void, std::string> check(const Hello& hello) const;
+
+ private:
+  [[nodiscard]] std::expected<void, std::string> check_member(const Hello& hello) const;
+
+  const raft::Member self_;
+  const std::vector<ListedNode> listed_;
+  mutable std::mutex mutex_;
+  base::ClusterId cluster_id_;     // Guarded by `mutex_`.
+  raft::Configuration members_;    // Guarded by `mutex_`.
+  std::set<base::NodeId> guests_;  // Guarded by `mutex_`.
+  bool is_behind_ = false;         // Guarded by `mutex_`.
+  Processes processes_;            // Guarded by `mutex_`.
+};
+
+}  // namespace parley::node

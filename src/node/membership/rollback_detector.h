@@ -1,0 +1,70 @@
+// RollbackDetector finds out that a node has lost log entries that it had acknowledged, for example because
+// its disk was restored from an old copy (docs/protocol.md, rule 14). Such a node must not vote, or it could
+// help to elect a leader that lacks committed entries.
+//
+// Nodes exchange the position up to which each member's log was durable, and record these positions in their
+// own logs so that they survive a restart. A node whose log ends before its recorded position stops sending
+// and receiving Raft messages. Once the leader no longer depends on it, it wipes its data and rejoins as a
+// new incarnation.
+//
+// Passive. Used only by the core loop, on the network thread.
+#pragma once
+
+#include <functional>
+#include <optional>
+#include <set>
+#include <vector>
+
+#include "node/log/raft_log.h"
+#include "node/peer/peer_message.h"
+#include "node/util/steady_time.h"
+#include "raft/policy/durable_positions.h"
+
+namespace parley::node {
+
+class MemoryKeeper {
+ public:
+  // Queues the positions to be written with the log's next batch. Returns false if the queue is full.
+  using Remember = std::function<bool(const std::vector<raft::StoredPlace>& places)>;
+
+  MemoryKeeper(const RaftLog& log, const std::vector<raft::StoredPlace>& remembered, Remember remember)
+      : log_(log),
+        places_(log.core().config().self, remembered),
+        remembered_(remembered),
+        remember_(std::move(remember)) {}
+
+  // Must be called on each of Raft's ticks.
+  void tick(SteadyTime now);
+
+  // Adds the known durable positions to an outgoing message, if its type carries them. Returns false if this
+  // node's log was rolled back, in which case the message must not be sent.
+  [[nodiscard]] bool attach(RaftMessage& message);
+  // Returns the message that must be sent first on each new link.
+  [[nodiscard]] PeersStored news() const { return {places_.all()}; }
+  void hear(const PeersStored& news);
+  // The result of checking an incoming message before Raft sees it. `may_pass` is false if this node's log
+  // was rolled back, or if the message asks for a vote for a node whose log was. In the second case,
+  // `rejection` is the response to send.
+  struct Verdict {
+    bool may_pass = true;
+    std::optional<raft::Message> refusal{};
+  };
+  [[nodiscard]] Verdict hear(const RaftMessage& message);
+
+  [[nodiscard]] bool has_lost() const { return has_lost_; }
+  // Returns the index up to which this node knows that the log of `member` was durable.
+  [[nodiscard]] raft::Index knows_of(const raft::Member& member) const { return places_.index_of(member); }
+
+ private:
+  void look_at_own_log(const std::vector<raft::StoredPlace>& known);
+
+  const RaftLog& log_;
+  raft::StoredPlaces places_;
+  std::vector<raft::StoredPlace> remembered_;  // The positions that were last passed to `persist_`.
+  Remember remember_;
+  SteadyTime next_remembering_{};
+  std::set<base::NodeId> told_;  // Peers that have received the positions in a heartbeat since the last tick.
+  bool has_lost_ = false;
+};
+
+}  // namespace parley::node

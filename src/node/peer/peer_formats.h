@@ -1,0 +1,41 @@
+// PeerFormats records which state formats each peer supports, according to its Hello. Some peer messages were
+// introduced together with a state format, and an older peer would close the connection if it received one.
+// Thread-safe. FormatNegotiation is the core loop's counterpart for commands in the log.
+#pragma once
+
+#include <map>
+#include <mutex>
+#include <set>
+
+#include "chat/commands/command.h"
+#include "node/peer/peer_message.h"
+
+namespace parley::node {
+
+class PeerFormats {
+ public:
+  // Call this only for peers that passed admission.
+  void heard(const Hello& hello) {
+    const std::scoped_lock lock(mutex_);
+    newest_commands_.erase(hello.self.id);
+    if (hello.has_state()) {
+      newest_commands_[hello.self.id] = hello.newest_command;
+    }
+  }
+  [[nodiscard]] std::set<base::NodeId> who_know(chat::StateFormat format) const {
+    const std::scoped_lock lock(mutex_);
+    std::set<base::NodeId> peers;
+    for (const auto& [id, newest] : newest_commands_) {
+      if (newest >= chat::newest_command_of(format)) {
+        peers.insert(id);
+      }
+    }
+    return peers;
+  }
+
+ private:
+  mutable std::mutex mutex_;
+  std::map<base::NodeId, std::uint32_t> newest_commands_;
+};
+
+}  // namespace parley::node

@@ -1,0 +1,205 @@
+// Defines all messages that nodes send to each other, as plain structs. peer_codec.h converts them to and
+// from bytes.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <variant>
+#include <vector>
+
+#include "base/error.h"
+#include "base/ids.h"
+#include "base/payload.h"
+#include "blobs/message.h"
+#include "chat/model/command_result.h"
+#include "chat/state_machine.h"
+#include "node/api/api_call.h"
+#include "node/api/disk_space_level.h"
+#include "raft/message.h"
+#include "raft/policy/durable_positions.h"
+#include "raft/types.h"
+
+namespace parley::node {
+
+// One item of the `--cluster` list.
+struct ListedNode {
+  base::NodeId id;
+  std::string peer_address;  // HOST:PORT
+  bool operator==(const ListedNode&) const = default;
+};
+
+// The version of the peer protocol. Version 1 added JoinRequest, RemovalMessage, SnapshotRequest,
+// SnapshotPiece and PeerGossip. Check a peer's version before sending it one of these, because a node closes
+// the connection when it receives a message that it does not know.
+inline constexpr std::uint32_t kPeerProtocol = 1;
+
+// Identifies the sender. A Hello is the first message in each direction of every connection. A node sends it
+// again on open connections when `cluster_id` changes, which happens at most once: the id is none until the
+// node has stored log entry 1.
+struct Hello {
+  base::ClusterId cluster_id;
+  raft::Member self;
+  std::string peer_address;  // The sender's address. Peers try it in addition to the addresses they know.
+  std::vector<ListedNode> founders;  // The sender's `--cluster` list, sorted by id. May be empty.
+  std::uint64_t process = 0;         // Random for each process run. Zero if not reported.
+  std::uint32_t newest_command = 0;  // The sender's chat::kNewestCommand. Zero from old releases.
+  std::uint32_t peer_protocol = 0;   // The sender's kPeerProtocol.
+  std::uint32_t priority = 0;        // The sender's ReplicaOptions::priority.
+  bool operator==(const Hello&) const = default;
+
+  [[nodiscard]] bool has_state() const { return !cluster_id.is_none(); }
+};
+
+// Identifies the member at the other end of a connection, and its process run (zero if not reported).
+struct Speaker {
+  raft::Member member;
+  std::uint64_t process = 0;
+  bool operator==(const Speaker&) const = default;
+};
+
+// A Raft message with extra information attached. A heartbeat response carries the follower's wall clock and
+// free-space level. A heartbeat request carries the leader's median of the wall clocks (see ClusterClock) and
+// the free-space level of the majority (see DiskQuota).
+struct RaftMessage {
+  raft::Message message;
+  std::int64_t wall_unix_ms = 0;  // Zero except in heartbeats and their responses.
+  // How far the members' logs were on disk, as known to the sender (rule 14).
+  std::vector<raft::StoredPlace> stored{};
+  bool is_unfit = false;  // In a heartbeat response: the sender is not eligible to lead.
+  Space room = Space::plenty;
+  bool operator==(const RaftMessage&) const = default;
+};
+
+// Carries log entry 1. A node that has the entry sends it to the nodes that are named in it and do not have
+// it yet (rule 1).
+struct FoundingOffer {
+  raft::Founding founding;
+  bool operator==(const FoundingOffer&) const = default;
+};
+
+// A write that a follower forwards to the leader. After a change of leader, the follower sends the same
+// command bytes again (rule 6).
+struct ForwardWrite {
+  // Matches the reply to the request, and is unique within the sender's process run. Resending after a
+  // timeout keeps the id. Every other retry of the write gets a new id.
+  std::uint64_t forward_id = 0;
+  std::uint32_t deadline_ms = 0;  // Counted from the time of receipt.
+  base::Payload command;
+  bool operator==(const ForwardWrite&) const = default;
+};
+
+// Explains why a ForwardWrite has no result. In both cases the follower retries at the current leader.
+enum class ForwardFailure : std::uint8_t {
+  not_proposed = 1,  // The receiver is not the leader or is handing over. The write had no effect.
+  lost = 2,          // The receiver proposed the write but has no result. It may still take effect.
+};
+struct ForwardReply {
+  std::uint64_t forward_id = 0;
+  std::variant<ForwardFailure, chat::CommandResult, base::Error> answer = ForwardFailure::not_proposed;
+  bool operator==(const ForwardReply&) const = default;
+};
+
+// An API call that a node with an unusable state forwards to the leader (rule 16). The receiver never
+// forwards it again.
+struct ForwardCall {
+  std::uint64_t forward_id = 0;   // Works like ForwardWrite::forward_id, but has its own counter.
+  std::uint32_t deadline_ms = 0;  // Counted from the time of receipt.
+  ApiCall call;
+  bool operator==(const ForwardCall&) const = default;
+};
+
+// Explains why a ForwardCall has no response. In both cases the sender should try the current leader.
+enum class CallFailure : std::uint8_t {
+  not_served = 1,  // The receiver is not the leader, or its state is unusable too. The call had no effect.
+  lost = 2,        // The receiver could not finish the call, and the call's write may have reached a log.
+};
+struct CallReply {
+  std::uint64_t forward_id = 0;
+  std::variant<CallFailure, base::Payload, base::Error> answer = CallFailure::not_served;
+  bool operator==(const CallReply&) const = default;
+};
+
+// Requests one piece of a snapshot (rule 8). The other node does not reply until it has a snapshot ready, so
+// the requester repeats the request.
+struct SnapshotRequest {
+  std::uint64_t snapshot_id = 0;  // The snapshot that is being received, or zero if there is none yet.
+  raft::Index least;              // The snapshot must include all entries up to this index.
+  // The start of the requested piece. An offset at the end of the snapshot means that the complete snapshot
+  // turned out to be unusable, and requests a new one.
+  std::uint64_t offset_bytes = 0;
+  bool operator==(const SnapshotRequest&) const = default;
+};
+// A piece is small enough not to delay a heartbeat that is queued behind it for long.
+inline constexpr std::size_t kSnapshotPieceBytes = 128UL * 1024;
+struct SnapshotPiece {
+  std::uint64_t snapshot_id = 0;
+  raft::CompactionPoint point;   // The log position of the snapshot. The file name is not transmitted.
+  std::uint64_t size_bytes = 0;  // The size of the whole snapshot.
+  std::uint64_t offset_bytes = 0;
+  std::uint32_t checksum = 0;  // The CRC-32C of `data`.
+  base::Payload data;
+  bool operator==(const SnapshotPiece&) const = default;
+};
+
+// A follower sends this to the leader to pass on the Hello of a node that has no data and wants to join. It
+// is sent only to peers whose Hello::peer_protocol supports it.
+struct JoinRequest {
+  Hello of;
+  bool operator==(const JoinRequest&) const = default;
+};
+
+// Tells a node that it is no longer a member. The message is used in three exchanges:
+//
+// 1. A node was removed while it was offline. The leader sends `commit_query`, and the node answers with its
+// last committed entry in a `commit_report`. The leader replies `removed` only if its own log has that entry,
+// because a leader that was restored from an old copy may just not know the member.
+//
+// 2. A node was about to join when the leader failed, so no committed configuration includes it. The node
+// answers the query with `never_a_member`, and the leader adds it again.
+//
+// 3. A member's log has lost entries that the member had acknowledged. The member sends `log_rolled_back`
+// repeatedly. Once it is no longer a voter and a majority has all entries without it, the leader replies
+// `wipe_and_rejoin` (rule 14).
+struct Removal {
+  enum class Word : std::uint8_t {
+    what_have_you = 1,
+    i_have,
+    you_were_removed,
+    i_was_never_in,
+    i_have_lost_some,
+    begin_anew
+  };
+  Word word = Word::what_have_you;
+  raft::Index last;  // The last committed entry of the node in question.
+  raft::Term term;   // The term of that entry.
+  bool operator==(const Removal&) const = default;
+};
+
+// Shares what the sender knows about other members. A node sends `durable_positions` (rule 14) on each new
+// link. Followers also send each other `addresses` periodically, which shows that they are alive.
+struct PeersStored {
+  std::vector<raft::StoredPlace> places;
+  std::vector<ListedNode> addresses{};  // The members that the sender is connected to.
+  bool operator==(const PeersStored&) const = default;
+};
+
+// Reports the sender's state hash at a chat::CompareStates entry (rule 13). It is sent only to peers that
+// support that command.
+struct StateReport {
+  chat::CountedState state;
+  bool asks = false;  // Asks the receiver for its own report for the same entry, if it has one.
+  bool operator==(const StateReport&) const = default;
+};
+
+// Lists the accounts that have an open watch at the sender, sorted by id. It is sent only to peers whose
+// release supports rooms.
+struct Presence {
+  std::vector<chat::AccountId> accounts;
+  bool operator==(const Presence&) const = default;
+};
+
+using PeerMessage = std::variant<Hello, RaftMessage, FoundingOffer, ForwardWrite, ForwardReply, ForwardCall,
+                                 CallReply, SnapshotRequest, SnapshotPiece, JoinRequest, Removal, PeersStored,
+                                 StateReport, Presence, blobs::Message>;
+
+}  // namespace parley::node

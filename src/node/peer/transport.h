@@ -1,0 +1,89 @@
+// Transport is the interface that carries PeerMessages between nodes. The gateway implements it with sockets,
+// and tests use InMemoryTransport. A transport must outlive the node that uses it.
+//
+// A node dials every peer passed to set_peers() and keeps one outgoing connection to it, called the *link*.
+// The node sends only on its own links, so replies arrive on the peer's link. The first message in each
+// direction of a connection is a Hello. Both ends therefore know the other's id, incarnation and cluster
+// first, and all later messages on the connection come from that incarnation. Messages on a link arrive in
+// order and at most once, but any of them may be lost.
+//
+// A peer can have several addresses. If the node at one address has a different id, or the handler rejects
+// its Hello, the transport tries the next address. A reconnect starts with the address that worked last.
+//
+// A peer can also be given without an id. The transport then accepts any node at those addresses, and uses
+// the id from its Hello. There is only one link to each node, even if several entries lead to it. If one of
+// those entries names the node's id, the link belongs to that entry and stays open when the others are
+// removed.
+#pragma once
+
+#include <cstdint>
+#include <expected>
+#include <string>
+#include <vector>
+
+#include "base/ids.h"
+#include "node/peer/peer_message.h"
+#include "raft/types.h"
+
+namespace parley::node {
+
+struct PeerAddresses {
+  base::NodeId id;                     // If none, any node is accepted. Several entries may have no id.
+  std::vector<std::string> addresses;  // HOST:PORT, tried in this order.
+  bool operator==(const PeerAddresses&) const = default;
+};
+
+enum class LinkLoss : std::uint8_t {
+  // The connection ended, and one immediate reconnect failed, reached a different process, or was closed
+  // again soon afterwards (rule 10).
+  closed,
+  silent,    // The keepalive timed out.
+  replaced,  // This node closed the link, because its peers changed or it is shutting down.
+};
+
+// The node implements PeerHandler to receive events from the transport. The methods run on the transport's
+// threads and must not block. Calls for the same peer never overlap.
+class PeerHandler {
+ public:
+  virtual ~PeerHandler() = default;
+  // Called for every Hello on an incoming or outgoing connection. Returning an error rejects the peer: the
+  // transport sends the reason to the peer, closes the connection, and logs the reason once.
+  [[nodiscard]] virtual std::expected<void, std::string> on_hello(const Hello& hello) = 0;
+  // Called when `peer` rejects this node's Hello, possibly on every connection attempt. `peer` is none if the
+  // node was dialled without an id.
+  virtual void on_refused(base::NodeId peer, const std::string& reason) = 0;
+  // Delivers messages that arrived together, in order. They never include a Hello. `from` is the identity in
+  // the connection's Hello. An empty vector shows that the peer is alive while a large frame is still
+  // arriving.
+  virtual void on_messages(const Speaker& from, std::vector<PeerMessage> messages) = 0;
+  // Called when this node's link to `peer` becomes usable. Later calls to Transport::send() use that link.
+  virtual void on_link_up(const Speaker& peer) = 0;
+  // Called when the link to `peer` is lost. Messages sent since on_link_up() may or may not have arrived, and
+  // no more of them will arrive. It is not called if an immediate reconnect reaches the same process run of
+  // the same node and stays open.
+  virtual void on_link_down(const raft::Member& peer, LinkLoss why) = 0;
+};
+
+// Thread-safe. No method blocks, except that stop() waits for running handler calls.
+class Transport {
+ public:
+  virtual ~Transport() = default;
+  // Starts connecting and calling `handler`. The transport introduces this node to its peers with `hello`.
+  virtual void start(Hello hello, PeerHandler& handler) = 0;
+  // Waits for running handler calls to finish, and makes no further ones. A handler must not call stop().
+  virtual void stop() = 0;
+  // Replaces this node's Hello. New connections use the new Hello, and open connections send it as an extra
+  // message.
+  virtual void set_hello(Hello hello) = 0;
+  // Sets the peers to dial. A working link stays open as long as its peer is in the list, even if the peer's
+  // addresses have changed. Links to all other peers are closed. An entry for this node itself is ignored.
+  virtual void set_peers(std::vector<PeerAddresses> peers) = 0;
+  // Queues a message, which is lost if the link goes down. The message is sent by the next flush() at the
+  // latest. Returns false, and drops the message, if there is no link to the peer or the link's queue has
+  // reached its limit of messages or bytes.
+  [[nodiscard]] virtual bool send(base::NodeId to, PeerMessage message) = 0;
+  // Sends the queued messages together.
+  virtual void flush() = 0;
+};
+
+}  // namespace parley::node

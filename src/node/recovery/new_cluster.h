@@ -1,0 +1,22 @@
+// The last step of both `--recover-alone` and `--restore`: turning a data folder into a new cluster of one
+// node (docs/protocol.md, rule 15). No other thread or process may use the folder meanwhile.
+#pragma once
+
+#include <expected>
+#include <string>
+
+#include "node/storage/data_folder.h"
+
+namespace parley::node {
+
+// Returns the options for the next state file in the folder. A node ignores that file until its log refers to
+// it.
+[[nodiscard]] chat::StateOptions next_state(const OpenedFolder& folder, const std::string& path);
+
+// Makes the folder a new cluster whose only member is this node. The cluster's state is the file given by
+// next_state_options(), which must be complete and closed.
+[[nodiscard]] std::expected<void, std::string> become_own_cluster(wal::FileSystem& files,
+                                                                  OpenedFolder& folder,
+                                                                  const std::string& path, base::NodeId id);
+
+}  // namespace parley::node

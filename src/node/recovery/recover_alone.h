@@ -1,0 +1,40 @@
+// Implements `parleyd --recover-alone`, which turns one surviving node into a new cluster after the majority
+// is permanently lost (docs/protocol.md, rule 15). The new cluster has a new id, so it rejects the old
+// members if they return. No other thread or process may use the data folder meanwhile.
+#pragma once
+
+#include <cstdint>
+#include <expected>
+#include <functional>
+#include <string>
+#include <vector>
+
+#include "chat/model/types.h"
+#include "node/storage/data_folder.h"
+#include "raft/policy/durable_positions.h"
+#include "raft/types.h"
+
+namespace parley::node {
+
+// Describes what the recovery keeps, and what it is known to lose.
+struct Survival {
+  raft::Index end;                      // The last entry of this node's log. The whole log is kept.
+  std::int64_t written_at_unix_ms = 0;  // The wall time of the newest command.
+  raft::Configuration members;          // The old cluster's configuration.
+  // Members known to have stored entries beyond `last_index`. Those entries are lost.
+  std::vector<raft::StoredPlace> had_more;
+};
+
+struct SurvivorOptions {
+  std::string data_folder;
+  base::NodeId id;
+  std::string sqlite_vfs{};  // Empty selects SQLite's default VFS.
+};
+
+// Calls `report` before it converts the data. The error is a message for the operator. The new cluster's
+// positions start 2^32 further on, so that no position of the old cluster is reused for something else.
+[[nodiscard]] std::expected<void, std::string> go_on_alone(wal::FileSystem& files,
+                                                           const SurvivorOptions& options,
+                                                           const std::function<void(const Survival&)>& tell);
+
+}  // namespace parley::node

@@ -1,0 +1,125 @@
+#include "node/recovery/restore_backup.h"
+
+#include <sodium.h>
+
+#include <algorithm>
+#include <filesystem>
+#include <utility>
+
+#include "blobs/store.h"
+#include "chat/integrity/state_inspection.h"
+#include "node/recovery/new_cluster.h"
+#include "node/storage/snapshot_files.h"
+
+namespace parley::node {
+namespace {
+
+using Restored = std::expected<backup::Contents, std::string>;
+
+Restored unpack_state(wal::FileSystem& files, const std::string& backup_file, const std::string& path,
+                      blobs::Store& store) {
+  const auto file = files.create(path);
+  if (!file) {
+    return std::unexpected(file.error().describe());
+  }
+  auto contents = backup::unpack_file(backup_file, [&](std::string_view bytes, std::uint64_t offset_bytes,
+                                                       const backup::Contents& said) {
+    const auto written = offset_bytes < said.state_bytes ? (*file)->write_at(offset_bytes, bytes)
+                                                         : store.put(blobs::make_blob(std::string(bytes)));
+    return written ? backup::Done() : std::unexpected(written.error().describe());
+  });
+  if (!contents) {
+    return contents;
+  }
+  if (const auto synced = (*file)->sync_data(); !synced) {
+    return std::unexpected(synced.error().describe());
+  }
+  const auto found = chat::inspect_state({.path = path, .vfs = {}});
+  if (!found) {
+    return std::unexpected(backup_file + ": " + found.error().what);
+  }
+  const bool is_counted_alike = std::cmp_equal(found->hash.version, contents->hash_version);
+  if (found->cluster_id.is_none() || found->cluster_id != contents->cluster_id ||
+      found->applied != contents->position || (is_counted_alike && found->hash.value != contents->hash)) {
+    return std::unexpected(backup_file + " does not hold the state that it says");
+  }
+  return contents;
+}
+
+Restored make_data(wal::FileSystem& files, const std::string& backup_file, const std::string& path,
+                   base::NodeId id, blobs::Store& store) {
+  auto folder = open_folder(files, path, {.seed = randombytes_random()}, {}, {id, {}});
+  if (!folder) {
+    return std::unexpected(folder.error());
+  }
+  auto contents = unpack_state(files, backup_file, next_state(*folder, path).path, store);
+  const auto done = contents ? become_own_cluster(files, *folder, path, id) : backup::Done();
+  return done ? contents : std::unexpected(done.error());
+}
+
+// Moves the restored state and log into the data folder. The log moves last, because its presence marks the
+// restore as complete.
+wal::DiskResult<void> move_data(wal::FileSystem& files, const std::string& from, const std::string& to) {
+  auto names = files.list(from);
+  if (!names) {
+    return std::unexpected(names.error());
+  }
+  std::erase_if(*names, [](const std::string& name) { return !name.starts_with(next_state_file({})); });
+  names->emplace_back("log");
+  wal::DiskResult<void> done;
+  for (const std::string& name : *names) {
+    done = done ? files.rename(from + "/" + name, to + "/" + name) : done;
+    done = done ? files.sync_folder(to) : done;
+  }
+  return done;
+}
+
+}  // namespace
+
+Restored restore(wal::FileSystem& files, const std::string& backup_file, const std::string& data_folder,
+                 base::NodeId id) {
+  if (sodium_init() < 0) {
+    return std::unexpected("libsodium cannot be used: no random numbers");
+  }
+  const auto listed = files.list(data_folder);
+  if (!listed) {
+    return std::unexpected(describe_folder_trouble(data_folder, listed.error()));
+  }
+  const std::vector<std::string>& names = *listed;
+  const auto has = [&names](const char* name) { return std::ranges::find(names, name) != names.end(); };
+  if (has("log") || (!has(kRestoringFolder) && std::ranges::any_of(names, is_of_state))) {
+    return std::unexpected(data_folder +
+                           " holds a node's data, which was not changed; name an empty --data, or run "
+                           "parleyd with --set-aside first");
+  }
+  const std::string aside = data_folder + "/" + kRestoringFolder;
+  auto made = wal::make_durable_folder(files, data_folder);
+  made = made ? wal::make_durable_folder(files, aside) : made;
+  const auto lock = made ? files.lock_folder(aside) : std::unexpected(made.error());
+  if (!lock) {
+    return std::unexpected(describe_folder_trouble(data_folder, lock.error()));
+  }
+  // Delete the files that an interrupted restore has left behind.
+  std::error_code ignored;
+  std::filesystem::remove_all(aside + "/data", ignored);
+  for (const std::string& name : names) {
+    if (is_of_state(name)) {
+      std::filesystem::remove(data_folder + "/" + name, ignored);
+    }
+  }
+  // Blobs are written directly to their final folder, which may be on a separate disk. If the restore fails,
+  // no state refers to them.
+  blobs::Store store(files, data_folder);
+  auto contents = make_data(files, backup_file, aside + "/data", id, store);
+  if (!contents && !has(blobs::kFolder)) {
+    std::filesystem::remove_all(data_folder + "/" + blobs::kFolder, ignored);
+  }
+  if (const auto moved = contents ? move_data(files, aside + "/data", data_folder) : wal::DiskResult<void>();
+      !moved) {
+    return std::unexpected(moved.error().describe());
+  }
+  std::filesystem::remove_all(aside, ignored);
+  return contents;
+}
+
+}  // namespace parley::node

@@ -1,0 +1,20 @@
+// Restores a backup as a new cluster of one node, which other nodes can then join (docs/protocol.md, rule
+// 15). No other thread or process may use the data folder meanwhile.
+#pragma once
+
+#include <expected>
+#include <string>
+
+#include "backup/backup_format.h"
+#include "wal/file_system.h"
+
+namespace parley::node {
+
+// Fails without changing anything if the folder already holds a node's data. The error is a message for the
+// operator. `backup_file` is read only once, so it may be a pipe.
+[[nodiscard]] std::expected<backup::Contents, std::string> restore(wal::FileSystem& files,
+                                                                   const std::string& backup_file,
+                                                                   const std::string& data_folder,
+                                                                   base::NodeId id);
+
+}  // namespace parley::node

@@ -1,0 +1,101 @@
+// CallRouter forwards API calls to the leader while this node's state is unusable (docs/protocol.md, rule
+// 16). On the leader, it decides whether to serve the calls that other nodes forward. A call waits while
+// there is no leader. A call that was not delivered or not served is retried at the current leader until its
+// deadline.
+//
+// Outcomes follow the same rule as in WriteRouter. A write whose reply was lost may have taken effect, so a
+// later attempt that is refused before reaching the log leaves the outcome unknown. Such a write is retried
+// only if it has a request id. Otherwise it fails with an unknown outcome. Reads are always retried.
+//
+// Passive. Used only on the core thread.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <vector>
+
+#include "node/log/ordered_log.h"
+#include "node/peer/peer_message.h"
+#include "node/requests/pending_requests.h"
+
+namespace parley::node {
+
+struct CallLimits {
+  // After this long without a leader, calls fail at once with UNAVAILABLE.
+  std::chrono::milliseconds no_leader_answer{2000};
+  // The delay before retrying a call that the leader could not serve.
+  std::chrono::milliseconds retry{100};
+  // A call is sent again after this long without a reply, because the reply may have been lost. The interval
+  // is longer than a password check takes, including its time in the queue.
+  std::chrono::milliseconds resend{6000};
+};
+
+class CallRouter {
+ public:
+  // Sends a message to a peer. Returns false if the message was dropped.
+  using Send = std::move_only_function<bool(base::NodeId, PeerMessage)>;
+  // Passes a peer's call to another thread of this node to be answered. Returns false, and leaves `forward`
+  // unchanged, if too many calls are in progress.
+  using Serve = std::move_only_function<bool(const raft::Member& origin, ForwardCall& forward)>;
+
+  // `first_forward_id` must be random, so that a reply meant for an earlier process run of this node cannot
+  // match a call of the current run.
+  CallRouter(Send send, Serve serve, CallLimits limits, std::uint64_t first_forward_id, SteadyTime now);
+
+  // Accepts a call from a local client.
+  void submit(PendingCallPtr call, SteadyTime now);
+  // Serves a call that `origin` has forwarded, or replies that this node cannot serve it.
+  void on_forward(const raft::Member& origin, ForwardCall forward);
+  void on_reply(const raft::Member& from, CallReply reply, SteadyTime now);
+  void on_link_up(SteadyTime now);
+  void on_link_down(const raft::Member& peer, SteadyTime now);
+  // Call this whenever LogOutput::status_changed is set.
+  void on_status(const LogStatus& status, SteadyTime now);
+  // Sets whether this node serves calls while it is the leader. Pass false if the node cannot apply entries
+  // or is about to stop.
+  void may_serve(bool allowed) { may_serve_ = allowed; }
+  void tick(SteadyTime now);
+  // Fails all calls that are still in the router.
+  void stop();
+
+ private:
+  struct Forwarded {
+    raft::Member leader;
+    SteadyTime sent_at;
+    PendingCallPtr call;
+  };
+
+  // Forwards or fails the call and returns true. Returns false if the call has to keep waiting.
+  [[nodiscard]] bool start(PendingCallPtr& call, SteadyTime now);
+  // Returns false if the call was not sent. The forward id may then be used again.
+  [[nodiscard]] bool send(std::uint64_t forward_id, const raft::Member& leader, const PendingCall& call,
+                          SteadyTime now);
+  void flush(SteadyTime now);
+  // Handles a call whose reply will not arrive or is no longer awaited. Queues the call again if it is
+  // idempotent, and otherwise fails it.
+  void lose(PendingCallPtr call);
+  void take_back(const std::function<bool(const Forwarded&)>& which, SteadyTime now);
+  void expire(SteadyTime now);
+  void resend(SteadyTime now);
+
+  Send send_;
+  Serve serve_;
+  const CallLimits limits_;
+  bool may_serve_ = true;
+  bool is_leader_ = false;
+  std::optional<raft::Member> leader_;
+  SteadyTime leaderless_since_;
+  std::vector<PendingCallPtr> waiting_;
+  std::map<std::uint64_t, Forwarded> forwarded_;  // By forward id, so oldest first.
+  std::uint64_t next_forward_id_;
+  SteadyTime next_expiry_check_;
+};
+
+// Completes a call with an error. The outcome is unknown if the call is a write that may have taken effect.
+void fail(PendingCall& call, base::Code code, std::string reason, std::string message);
+void fail(PendingCall& call, base::NodeTrouble trouble, std::string message);
+
+}  // namespace parley::node

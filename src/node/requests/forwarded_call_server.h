@@ -1,0 +1,63 @@
+// ForwardedCallServer runs on the leader and passes the API calls that other nodes forward to the service
+// layer. It has its own thread, which keeps that work off the core thread. The number and total size of
+// unanswered calls are limited.
+//
+// The core thread calls serve(), and any thread may call set_handler(). The server must outlive the service,
+// because replies arrive on the service's threads.
+#pragma once
+
+#include <cstddef>
+#include <functional>
+#include <memory>
+#include <mutex>
+#include <thread>
+
+#include "base/threads/bounded_queue.h"
+#include "node/api/chat_node.h"
+#include "node/peer/peer_message.h"
+#include "node/requests/pending_requests.h"
+
+namespace parley::node {
+
+class CallServer {
+ public:
+  using Reply = std::function<void(const raft::Member& origin, CallReply reply)>;
+
+  // `reply` may be called on any thread.
+  CallServer(std::size_t max_calls, std::size_t max_size_bytes, Reply reply);
+  ~CallServer() { stop(); }
+  CallServer(const CallServer&) = delete;
+  CallServer& operator=(const CallServer&) = delete;
+
+  void set_handler(std::weak_ptr<ApiHandler> handler);
+  // Queues the call. Returns false, and leaves `forward` unchanged, if too many calls are in progress.
+  [[nodiscard]] bool serve(const raft::Member& origin, ForwardCall& forward);
+  // Stops the thread. Calls that are still queued are dispatched first, and fail at once because the node is
+  // shutting down.
+  void stop();
+
+ private:
+  struct Job {
+    raft::Member origin;
+    ForwardCall forward;
+    Deadline deadline;
+    Place place;
+    Place bytes;
+  };
+  void run();
+  void begin(Job job);
+
+  const Reply reply_;
+  const std::shared_ptr<Places> places_;
+  const std::shared_ptr<Places> bytes_;
+  base::BoundedQueue<Job> queue_;
+  std::mutex mutex_;
+  std::weak_ptr<ApiHandler> handler_;  // Guarded by mutex_.
+  std::jthread thread_;
+};
+
+// Builds the reply to a forwarded call. An error that is caused by this node's condition, and not by the
+// call, becomes a CallFailure, so that the origin can retry at another leader.
+[[nodiscard]] CallReply make_reply(std::uint64_t forward_id, base::Result<std::string> result);
+
+}  // namespace parley::node

@@ -1,0 +1,48 @@
+// GroupCommit decides when the writes that have accumulated are released as one batch. However small a batch
+// is, it costs each node one sync, four wake-ups and four messages, so larger batches are cheaper per write.
+//
+// Writes wait until the previous batch has finished. If there are many concurrent writers, the leader also
+// waits until almost half of them have a write waiting. One half of the writers is then in the log while the
+// other half receives its results and writes again. A single writer, or a few, never wait for other writers.
+//
+// The number of writers is estimated from how many writes arrive within kMaxBatchDelay. The estimate is
+// updated whenever a batch misses its target size. Once a second, the leader also waits for as many writes as
+// it can get, to find out whether the number has grown.
+//
+// Passive. Used only on the core thread.
+#pragma once
+
+#include <chrono>
+#include <cstddef>
+#include <optional>
+
+#include "node/util/steady_time.h"
+
+namespace parley::node {
+
+// The longest time that a write waits for its batch. If the previous batch takes longer, because of a slow
+// disk or distant peers, the next batch starts anyway and the two overlap.
+inline constexpr std::chrono::milliseconds kLongestGathering{6};
+
+class BatchPace {
+ public:
+  struct Waiting {
+    std::size_t writes = 0;
+    bool is_batch_under_way = false;
+    bool is_leader = false;
+  };
+
+  // Returns true if the caller must submit the waiting writes now.
+  [[nodiscard]] bool lets_go(const Waiting& waiting, SteadyTime now);
+  // Returns the time at which the waiting writes are released in any case, or nullopt if no write is waiting.
+  [[nodiscard]] std::optional<SteadyTime> latest() const;
+
+ private:
+  [[nodiscard]] std::size_t awaited(const Waiting& waiting, SteadyTime now) const;
+
+  std::optional<SteadyTime> since_;  // Nullopt while no write is waiting.
+  std::size_t writers_ = 0;
+  SteadyTime count_holds_until_;
+};
+
+}  // namespace parley::node

@@ -1,0 +1,64 @@
+// ReadRouter obtains a read barrier for every linearizable read (ReadIndex, Raft thesis 6.4). Reads that
+// arrive in the same loop iteration share one barrier. A barrier that fails or times out is requested again
+// until the read's deadline. When there are no reads, the router periodically requests a barrier as a probe,
+// which keeps the reported age of stale reads up to date.
+//
+// Passive. Used only on the core thread.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <vector>
+
+#include "node/log/ordered_log.h"
+#include "node/requests/pending_requests.h"
+
+namespace parley::node {
+
+struct ReadLimits {
+  std::chrono::milliseconds no_leader_answer{2000};  // After this long without a leader, reads fail at once.
+  std::chrono::milliseconds resend{400};             // A barrier with no result by then counts as lost.
+  std::chrono::milliseconds probe{500};              // The longest time between two barriers.
+};
+
+class ReadRouter {
+ public:
+  ReadRouter(OrderedLog& log, ReadLimits limits, SteadyTime now);
+
+  void submit(PendingRead read);
+  // Requests one barrier for all queued reads. Call this in every loop iteration, before taking the log's
+  // output.
+  void ask(SteadyTime now, BootTime boot_now);
+  // Returns the reads whose barriers succeeded, and keeps the reads of failed barriers for a retry.
+  [[nodiscard]] std::vector<ReadyReads> on_answers(const std::vector<BarrierAnswer>& answers);
+  void on_status(const LogStatus& status, SteadyTime now);
+  void tick(SteadyTime now, BootTime boot_now);
+  // Fails all reads that are still in the router.
+  void stop();
+
+ private:
+  struct Asked {
+    SteadyTime at;
+    BootTime boot_at;
+    std::vector<PendingRead> reads;
+  };
+  void ask_for(std::vector<PendingRead> reads, SteadyTime now, BootTime boot_now);
+  void retry_late(SteadyTime now);
+  void drop_expired(SteadyTime now);
+
+  OrderedLog& log_;
+  const ReadLimits limits_;
+  std::uint64_t next_barrier_id_ = 1;
+  std::map<std::uint64_t, Asked> asked_;  // By barrier id, so oldest first.
+  std::vector<PendingRead> fresh_;        // Reads for the next flush().
+  std::vector<PendingRead> failed_;       // Queued again at the next tick or change of leader.
+  bool has_leader_ = false;
+  SteadyTime leaderless_since_;
+  SteadyTime last_asked_;
+};
+
+// Completes a read with an error.
+void fail(PendingRead& read, base::Code code, std::string reason, std::string message);
+void fail(PendingRead& read, base::NodeTrouble trouble, std::string message);
+
+}  // namespace parley::node

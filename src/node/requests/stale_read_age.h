@@ -1,0 +1,50 @@
+// Freshness computes the age that stale reads report. It stores the last time at which this node's readable
+// state is known to have been current. That is the time at which the node requested the newest successful
+// read barrier whose position the state has reached. Thread-safe.
+#pragma once
+
+#include <algorithm>
+#include <chrono>
+#include <cstdint>
+#include <functional>
+#include <mutex>
+#include <optional>
+#include <utility>
+
+#include "node/util/boot_time.h"
+
+namespace parley::node {
+
+class Freshness {
+ public:
+  // `clock` must keep running while the machine is suspended, because the state ages then too. It may be
+  // called on any thread.
+  explicit Freshness(std::function<BootTime()> clock) : clock_(std::move(clock)) {}
+
+  [[nodiscard]] BootTime now() const { return clock_(); }
+  // Records that the state has reached the position of a barrier that was requested at `requested_at`.
+  void as_of(BootTime asked_at) {
+    const std::scoped_lock lock(mutex_);
+    asked_at_ = asked_at_ ? std::max(*asked_at_, asked_at) : asked_at;
+  }
+  // Returns the last time at which the state is known to have been current. Call this before opening a read
+  // snapshot, so that the result also holds for that snapshot.
+  [[nodiscard]] std::optional<BootTime> asked_at() const {
+    const std::scoped_lock lock(mutex_);
+    return asked_at_;
+  }
+  [[nodiscard]] std::optional<std::uint32_t> age_ms(std::optional<BootTime> asked_at) const {
+    if (!asked_at) {
+      return std::nullopt;
+    }
+    const auto age = std::chrono::duration_cast<std::chrono::milliseconds>(now() - *asked_at).count();
+    return static_cast<std::uint32_t>(std::clamp<std::int64_t>(age, 0, UINT32_MAX));
+  }
+
+ private:
+  const std::function<BootTime()> clock_;
+  mutable std::mutex mutex_;
+  std::optional<BootTime> asked_at_;
+};
+
+}  // namespace parley::node

@@ -1,0 +1,131 @@
+// WriteRouter gets each write into the leader's log (docs/protocol.md, rule 6). If this node is the leader,
+// the router proposes the write. On a follower, it forwards the write to the leader. While there is no
+// leader, the write waits. After a change of leader, a lost link or a lost reply, the router sends the same
+// bytes again until the write's deadline.
+//
+// On the leader, the router also proposes the writes that followers forward, and matches each committed entry
+// with the writer that is waiting for its result.
+//
+// A write that ends without a result is reported as refused only if no attempt can have reached a log.
+// Otherwise its outcome is unknown, even if a later attempt was refused.
+//
+// Passive. Used only on the core thread.
+#pragma once
+
+#include <cstdint>
+#include <deque>
+#include <functional>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <unordered_map>
+#include <unordered_set>
+#include <vector>
+
+#include "node/api/disk_space_level.h"
+#include "node/log/cluster_clock.h"
+#include "node/log/ordered_log.h"
+#include "node/peer/peer_message.h"
+#include "node/requests/pending_requests.h"
+
+namespace parley::node {
+
+struct WriteLimits {
+  // After this long without a leader, writes fail at once with UNAVAILABLE.
+  std::chrono::milliseconds no_leader_answer{2000};
+  // A forwarded write is sent again after this long without a reply, because the reply may have been lost.
+  std::chrono::milliseconds resend{1500};
+  // The leader refuses writes as overloaded while this many of its proposed writes await their commit.
+  std::size_t max_proposed = 65'536;
+};
+
+class WriteRouter {
+ public:
+  // Sends a message to a peer. Returns false if the message was dropped.
+  using Send = std::move_only_function<bool(base::NodeId, PeerMessage)>;
+
+  // `first_forward_id` must be random, so that a reply meant for an earlier process run of this node cannot
+  // match a write of the current run.
+  WriteRouter(OrderedLog& log, ClusterClock& clock, Send send, WriteLimits limits,
+              std::uint64_t first_forward_id, SteadyTime now);
+
+  // Accepts a write from a local client, or takes back a write that this node could not apply.
+  void submit(PendingWritePtr write, SteadyTime now);
+  // Proposes a maintenance command, which has no waiting writer. Returns nullopt if this node is not the
+  // leader or the log cannot accept the command now.
+  std::optional<LogPlace> propose_housekeeping(std::string_view command, SteadyTime now);
+  // Proposes a write that `origin` has forwarded, or replies with the reason why it cannot be proposed.
+  void on_forward(const raft::Member& origin, const ForwardWrite& forward, SteadyTime now);
+  void on_reply(const raft::Member& from, ForwardReply reply);
+  void on_link_up(SteadyTime now);
+  void on_link_down(const raft::Member& peer, SteadyTime now);
+  // At SpaceLevel::critical, the leader refuses all client writes except those that free space. At
+  // SpaceLevel::exhausted, it refuses those too. `reason` is the error message for the clients.
+  void room_is(Space room, std::string why);
+  // Call this whenever LogOutput::status_changed is set.
+  void on_status(const LogStatus& status, SteadyTime now);
+  // Pairs each committed entry with the writer that is waiting for its result, if there is one.
+  [[nodiscard]] std::vector<ApplyItem> claim(std::vector<raft::Entry> committed);
+  void tick(SteadyTime now);
+  // Fails all writes that are still in the router.
+  void stop();
+
+  // Returns true if the router holds no client write, whether local or forwarded by another node.
+  [[nodiscard]] bool is_idle() const;
+  // Returns true if there has been no leader for WriteLimits::no_leader_timeout.
+  [[nodiscard]] bool is_leaderless(SteadyTime now) const;
+
+ private:
+  struct Proposed {
+    LogPlace place;
+    Writer writer;
+  };
+  struct Forwarded {
+    raft::Member leader;
+    SteadyTime sent_at;
+    PendingWritePtr write;
+  };
+
+  void flush(SteadyTime now);
+  // Proposes, forwards or fails the first write in waiting_. Returns true if the caller must now pop it, and
+  // false if the write has to keep waiting.
+  [[nodiscard]] bool start_front(SteadyTime now);
+  [[nodiscard]] bool send(std::uint64_t forward_id, const raft::Member& leader, const PendingWrite& write,
+                          SteadyTime now);
+  void resend(SteadyTime now);
+  // Handles a proposal whose result this node will not see. A local write is queued again, and the origin of
+  // a forwarded write is told to retry.
+  void lose(Writer writer);
+  void take_back_forwarded(const std::function<bool(const Forwarded&)>& which, SteadyTime now);
+  void reply(const RemoteWriter& to, ForwardReply answer);
+  // Returns a DISK_FULL error if the current space level does not allow `command`, and otherwise nullopt.
+  [[nodiscard]] std::optional<base::Error> lacks_room(std::string_view command) const;
+  void expire(SteadyTime now);
+
+  OrderedLog& log_;
+  ClusterClock& clock_;
+  Send send_;
+  const WriteLimits limits_;
+  LogStatus status_;
+  std::optional<SteadyTime> leaderless_since_;
+  Space room_ = Space::plenty;
+  std::string why_no_room_;
+  std::deque<PendingWritePtr> waiting_;
+  std::deque<Proposed> proposed_;  // Ordered by position. All entries have the same term.
+  // The remote writers in proposed_. A write that is resent with the same forward id is not proposed twice.
+  std::unordered_set<RemoteWriter, RemoteWriterHash> proposed_for_others_;
+  std::unordered_map<std::uint64_t, Forwarded> forwarded_;
+  std::uint64_t next_forward_id_;
+  SteadyTime next_expiry_check_;
+};
+
+// Completes a write with the result of applying it. A verdict that rejects the request id as too far ahead or
+// as forgotten says nothing about earlier attempts. If one of those is unresolved, the outcome is unknown.
+void finish(PendingWrite& write, chat::CommandResult result);
+void finish(WriteResults& results);
+// Completes a write with an error. The outcome is unknown if any attempt is unresolved, and otherwise
+// refused.
+void fail(PendingWrite& write, base::Code code, std::string reason, std::string message);
+void fail(PendingWrite& write, base::NodeTrouble trouble, std::string message);
+
+}  // namespace parley::node

@@ -1,0 +1,48 @@
+// LogCompactor decides how far the log is compacted. An entry may be deleted once its effects are synced to
+// the state file (rule 7). However, a node that was briefly offline catches up best from the log, so the
+// newest entries are kept, and more of them while a member is catching up.
+//
+// Passive. Used only by the core loop, on the network thread.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <optional>
+
+#include "node/api/disk_space_level.h"
+#include "node/snapshot/snapshot_sender.h"
+#include "raft/core.h"
+
+namespace parley::node {
+
+// The log normally keeps its newest `keep_bytes`, but no more than `keep_entries` entries.
+struct LogRetention {
+  std::uint64_t keep_bytes = 160ULL * 1024 * 1024;
+  std::uint64_t keep_entries = 1'000'000;
+  // The log may grow to this size while a reachable member lags or is receiving a snapshot.
+  std::uint64_t most_bytes = 384ULL * 1024 * 1024;
+};
+
+class LogKeeper {
+ public:
+  // Returns the highest index up to which the log can be compacted while keeping its newest `size_bytes`.
+  using LastBeforeNewest = std::function<raft::Index(std::uint64_t size_bytes)>;
+
+  explicit LogKeeper(LogRetention retention) : usual_(retention), retention_(retention) {}
+
+  // Sets the free space level of this node's disks. The log keeps less when space is low.
+  void room_is(Space room);
+
+  // Returns the index up to which the log should be compacted now, or nullopt if too little would be gained.
+  // `synced` is the last position that is synced to the state file. `snapshot` describes an outgoing
+  // snapshot, whose following entries should be kept.
+  [[nodiscard]] std::optional<raft::Index> decide(const raft::Core& core, raft::Index synced,
+                                                  const std::optional<SnapshotGiver::Hold>& given,
+                                                  const LastBeforeNewest& last_before_newest) const;
+
+ private:
+  const LogRetention usual_;
+  LogRetention retention_;
+};
+
+}  // namespace parley::node

@@ -1,0 +1,66 @@
+// SnapshotSender sends this node's state to peers that cannot catch up from the log.
+//
+// The first request creates a snapshot, which then serves all peers. The snapshot is deleted when no peer has
+// requested it for a while. Until then the log keeps the entries after the snapshot, because otherwise a
+// receiver would immediately need another snapshot.
+//
+// Passive. Used only by the core loop, on the network thread.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <variant>
+
+#include "node/snapshot/snapshot_ports.h"
+#include "node/util/steady_time.h"
+#include "raft/core.h"
+
+namespace parley::node {
+
+class SnapshotGiver {
+ public:
+  // `first_id` is the id of the first snapshot. It must be random, so that a receiver never combines pieces
+  // of snapshots from different process runs.
+  SnapshotGiver(StatePorts& ports, std::uint64_t first_id) : ports_(ports), next_id_(first_id) {}
+
+  void on_request(const raft::Member& from, const SnapshotRequest& request, const raft::Core& core,
+                  SteadyTime now);
+  // Handles the result of copying the state. `point` is the copy's position in the log, or nullopt if the
+  // copy is unusable.
+  void on_copied(const StateCopied& copied, std::optional<raft::CompactionPoint> point, SteadyTime now);
+  void tick(SteadyTime now);
+
+  // Asks the LogCompactor to keep the entries after `after`, for a snapshot that exists or is being created.
+  struct Hold {
+    raft::Index after;
+    std::uint64_t size_bytes = 0;
+  };
+  [[nodiscard]] std::optional<Hold> hold() const;
+
+ private:
+  struct Making {
+    std::uint64_t id = 0;
+    raft::Index after;
+  };
+  struct Ready {
+    std::uint64_t id = 0;
+    raft::CompactionPoint point;
+    std::uint64_t size_bytes = 0;
+    SteadyTime asked_at;
+  };
+
+  void make(const raft::Core& core, SteadyTime now);
+  void drop();
+  void remove(std::uint64_t id);
+  [[nodiscard]] static std::string file_of(std::uint64_t id) { return "copy-" + std::to_string(id) + ".db"; }
+
+  StatePorts& ports_;
+  std::uint64_t next_id_;
+  std::variant<std::monostate, Making, Ready> copy_;
+  SteadyTime not_before_;  // After a failure, no snapshot is created before this time.
+  // The size of the last snapshot, if it failed for lack of free space. Otherwise zero.
+  std::uint64_t lacked_bytes_ = 0;
+};
+
+}  // namespace parley::node

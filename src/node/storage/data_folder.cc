@@ -1,0 +1,356 @@
+#include "node/storage/data_folder.h"
+
+#include <fmt/format.h>
+#include <spdlog/spdlog.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "chat/sqlite/checksum_vfs.h"
+#include "node/log/timestamped_entry.h"
+#include "node/storage/foreign_state_check.h"
+#include "node/storage/snapshot_files.h"
+#include "raft/codec.h"
+#include "raft/membership.h"
+
+namespace parley::node {
+namespace {
+
+// SQLite's WAL is checkpointed at the latest when it fills 1/64 of the disk.
+constexpr std::uint64_t kSmallestPartForWal = 64;
+
+// Describes a state file to be renamed, so that it is kept but never used again.
+struct Aside {
+  std::string state_file;
+  const char* suffix;  // Appended to the file's name, followed by a number.
+  const char* why;
+};
+
+std::expected<void, std::string> set_state_aside(wal::FileSystem& files, const std::string& path,
+                                                 const Aside& aside) {
+  const auto names = files.list(path);
+  if (!names) {
+    return std::unexpected(names.error().describe());
+  }
+  std::size_t attempt = 0;
+  const auto is_taken = [&](const std::string& name) {
+    return std::ranges::find(*names, name) != names->end();
+  };
+  const auto kept_as = [&] { return fmt::format("{}.{}-{}", aside.state_file, aside.suffix, attempt); };
+  while (is_taken(kept_as())) {
+    ++attempt;
+  }
+  for (const char* suffix : {"", "-wal", "-shm", "-sums"}) {
+    const std::string name = aside.state_file + suffix;
+    if (!is_taken(name)) {
+      continue;
+    }
+    const std::string new_name = kept_as() + suffix;
+    if (auto done = files.rename(path + "/" + name, path + "/" + new_name); !done) {
+      return std::unexpected(done.error().describe());
+    }
+    spdlog::warn("{}/{} {}; kept as {}", path, name, aside.why, new_name);
+  }
+  if (auto done = files.sync_folder(path); !done) {
+    return std::unexpected(done.error().describe());
+  }
+  return {};
+}
+
+// Deletes the files that an earlier process run left behind when it ended during a snapshot transfer.
+wal::DiskResult<void> remove_left_over(wal::FileSystem& files, const std::string& path,
+                                       const std::string& live_state) {
+  const auto names = files.list(path);
+  if (!names) {
+    return std::unexpected(names.error());
+  }
+  for (const std::string& name : *names) {
+    if (is_left_over(name, live_state)) {
+      if (auto removed = files.remove(path + "/" + name); !removed) {
+        return removed;
+      }
+    }
+  }
+  return {};
+}
+
+std::expected<std::optional<raft::Founding>, std::string> read_founding(const wal::Log& log,
+                                                                        const raft::RecoveredLog& recovered) {
+  if (recovered.last.is_none()) {
+    return std::nullopt;
+  }
+  if (!recovered.compaction.index.is_none()) {
+    if (recovered.compaction.founding.cluster_id.is_none()) {
+      return std::unexpected("the log does not say of which cluster it is");
+    }
+    return recovered.compaction.founding;
+  }
+  const auto entries = log.read(raft::Index(1), 1);
+  if (!entries) {
+    return std::unexpected(entries.error().describe());
+  }
+  if (entries->empty() || entries->front().index != raft::Index(1)) {
+    return std::unexpected("the log does not begin with entry 1");
+  }
+  auto founding = raft::decode_founding(entries->front().data.view());
+  if (!founding) {
+    return std::unexpected("entry 1 of the log does not decode: " + founding.error());
+  }
+  return std::move(*founding);
+}
+
+chat::Stamp newest_stamp(const raft::RecoveredLog& log, chat::Stamp of_state) {
+  for (auto entry = log.entries.rbegin(); entry != log.entries.rend(); ++entry) {
+    if (entry->kind != raft::EntryKind::command) {
+      continue;
+    }
+    const auto stamped = read_stamped_entry(entry->data.view());
+    return stamped && stamped->stamp > of_state ? stamped->stamp : of_state;
+  }
+  return of_state;
+}
+
+FolderOwner owner_of(const wal::Recovered& recovered, const std::optional<raft::Founding>& founding) {
+  const raft::RecoveredLog& log = recovered.log;
+  return {.incarnation = recovered.incarnation,
+          .members = log.configurations.empty() ? log.compaction.configuration
+                                                : log.configurations.back().configuration,
+          .was_founded_alone = founding && founding->configuration.voters.size() == 1};
+}
+
+// Returns true if the state has applied no entry. A start before the bootstrap creates such a file.
+bool is_unused(const chat::StateOptions& options) {
+  const auto opened = chat::StateMachine::open(options);
+  return opened && (*opened)->applied().is_none();
+}
+
+// A state must not be used after its log was lost, because the entries of the new log may belong to a
+// different history. Only the log recorded which state file was current, so all of them are kept.
+std::expected<void, std::string> set_states_of_lost_log_aside(wal::FileSystem& files, const std::string& path,
+                                                              chat::StateOptions state) {
+  const auto names = files.list(path);
+  if (!names) {
+    return std::unexpected(describe_folder_trouble(path, names.error()));
+  }
+  for (const std::string& name : *names) {
+    state.path = path + "/" + name;
+    if (!is_state(name) || is_unused(state)) {
+      continue;
+    }
+    if (auto done = set_state_aside(
+            files, path,
+            {.state_file = name, .suffix = "of-lost-log", .why = "belongs to a log that is gone"});
+        !done) {
+      return done;
+    }
+  }
+  return {};
+}
+
+bool has_others(const OpenedFolder& folder) {
+  const raft::RecoveredLog& log = folder.recovered.log;
+  const raft::Configuration& members =
+      log.configurations.empty() ? log.compaction.configuration : log.configurations.back().configuration;
+  return raft::all_members(members).size() > 1;
+}
+
+chat::StateResult<std::unique_ptr<chat::StateMachine>> open_state_of_this_log(wal::FileSystem& files,
+                                                                              const std::string& path,
+                                                                              const std::string& state_file,
+                                                                              const OpenedFolder& folder) {
+  auto opened = chat::StateMachine::open(folder.state_options);
+  // A damaged state is moved aside only if it can be rebuilt from the complete log or from a peer's snapshot.
+  // Otherwise it is the only copy of the data, and stays in place.
+  const bool can_be_made_again = folder.recovered.log.compaction.index.is_none() || has_others(folder);
+  if (!opened && (opened.error().is_given_up || (opened.error().is_damaged && can_be_made_again))) {
+    spdlog::warn("{}/{}: {}; kept as {}", path, state_file, opened.error().what, kGivenUpFile);
+    if (auto done = set_given_up_aside(files, path, state_file); !done) {
+      return std::unexpected(chat::StateError{.what = done.error().describe()});
+    }
+    return chat::StateMachine::open(folder.state_options);
+  }
+  if (!opened ||
+      !is_of_another_cluster((*opened)->applied(), (*opened)->cluster_id().value_or(base::ClusterId{}),
+                             folder.cluster_id())) {
+    return opened;
+  }
+  opened->reset();  // An open database must never be renamed.
+  if (auto done = set_state_aside(files, path,
+                                  {.state_file = state_file,
+                                   .suffix = "of-another-cluster",
+                                   .why = "is the state of another cluster than the log"});
+      !done) {
+    return std::unexpected(chat::StateError{
+        .what = "it is that of another cluster, and cannot be moved out of the way: " + done.error()});
+  }
+  return chat::StateMachine::open(folder.state_options);
+}
+
+// An unusable state does not prevent the start, because the node can still store entries, vote and forward
+// calls (rule 16). A state of another cluster is moved aside, and a new state is rebuilt from the log.
+void open_state(OpenedFolder& folder, wal::FileSystem& files, const std::string& path,
+                const std::string& state_file) {
+  auto opened = open_state_of_this_log(files, path, state_file, folder);
+  if (!opened) {
+    folder.why_no_state = "the state cannot be opened: " + opened.error().what;
+    return;
+  }
+  const base::Position applied = (*opened)->applied();
+  if (applied < folder.recovered.log.compaction.index) {
+    folder.why_no_state =
+        fmt::format("the state is older than the log: it ends at entry {}, the log begins after {}",
+                    applied.value(), folder.recovered.log.compaction.index.value());
+    return;
+  }
+  folder.state = std::move(*opened);
+}
+
+wal::DiskResult<void> note(wal::FileSystem& files, const std::string& path, const char* name) {
+  if (auto made = files.create(path + "/" + name); !made) {
+    return std::unexpected(made.error());
+  }
+  return files.sync_folder(path);
+}
+
+// Deletes the log first and the state second, and replaces the wipe marker last. After a power failure at any
+// point, the next start therefore repeats the wipe and uses none of the old data.
+wal::DiskResult<void> empty_folder(wal::FileSystem& files, const std::string& path) {
+  const std::string log = path + "/log";
+  const auto lock = files.lock_folder(log);  // The process that wrote the marker may still be running.
+  if (!lock) {
+    return std::unexpected(lock.error());
+  }
+  for (const std::string& folder : {log, path}) {
+    const auto names = files.list(folder);
+    if (!names) {
+      return std::unexpected(names.error());
+    }
+    for (const std::string& name : *names) {
+      if (folder == log ? name != "lock" : is_of_state(name)) {
+        if (auto removed = files.remove(folder + "/" + name); !removed) {
+          return removed;
+        }
+      }
+    }
+    if (auto synced = files.sync_folder(folder); !synced) {
+      return synced;
+    }
+  }
+  if (auto renamed = files.rename(path + "/" + kBeginAnewFile, path + "/" + kJoinsFile); !renamed) {
+    return renamed;
+  }
+  return files.sync_folder(path);
+}
+
+}  // namespace
+
+wal::DiskResult<void> note_removal(wal::FileSystem& files, const std::string& path) {
+  return note(files, path, kRemovedFile);
+}
+
+wal::DiskResult<void> note_joined(wal::FileSystem& files, const std::string& path) {
+  if (auto removed = files.remove(path + "/" + kJoinsFile); !removed) {
+    return removed;
+  }
+  return files.sync_folder(path);
+}
+
+wal::DiskResult<void> note_new_beginning(wal::FileSystem& files, const std::string& path) {
+  return note(files, path, kBeginAnewFile);
+}
+
+namespace {
+
+std::optional<std::string> refuse_by_notes(const std::string& path, const std::vector<std::string>& names) {
+  const auto has = [&names](const char* name) { return std::ranges::find(names, name) != names.end(); };
+  if (has(kRemovedFile)) {
+    return fmt::format(
+        "this node was removed from its cluster, and {} is what it had there. To join anew, start it with "
+        "--join and another --data, or add --reset once, which empties that folder",
+        path);
+  }
+  if (has(kRestoringFolder) && !has("log")) {
+    return fmt::format(
+        "a restore into {} has not come to its end; run --restore again, or give it up by --reset", path);
+  }
+  return std::nullopt;
+}
+
+void limit_wal(wal::FileSystem& files, const std::string& path, chat::StateOptions& state) {
+  if (const auto room = files.room(path)) {
+    state.checkpoint_wal_size_bytes =
+        std::min(state.checkpoint_wal_size_bytes, room->size_bytes / kSmallestPartForWal);
+  }
+}
+
+}  // namespace
+
+std::expected<OpenedFolder, std::string> open_folder(wal::FileSystem& files, const std::string& path,
+                                                     wal::Options log_options, chat::StateOptions state,
+                                                     const StartedAs& started) {
+  if (auto made = wal::make_durable_folder(files, path); !made) {
+    return std::unexpected(describe_folder_trouble(path, made.error()));
+  }
+  limit_wal(files, path, state);
+  const auto names = files.list(path);
+  if (auto refused = names ? refuse_by_notes(path, *names) : std::nullopt) {
+    return std::unexpected(*std::move(refused));
+  }
+  bool joins = names && std::ranges::find(*names, kJoinsFile) != names->end();
+  if (names && std::ranges::find(*names, kBeginAnewFile) != names->end()) {
+    joins = true;
+    spdlog::warn("{} has lost entries of its log that the other nodes have: it is emptied, and made anew",
+                 path);
+    if (auto emptied = empty_folder(files, path); !emptied) {
+      return std::unexpected(describe_folder_trouble(path, emptied.error()));
+    }
+  }
+  auto opened = wal::Log::open(files, path + "/log", log_options);
+  if (!opened) {
+    return std::unexpected(opened.error().disk ? describe_folder_trouble(path, *opened.error().disk)
+                                               : opened.error().describe());
+  }
+  OpenedFolder folder{
+      .log = std::move(opened->log), .recovered = std::move(opened->recovered), .only_joins = joins};
+  auto founding = read_founding(folder.log, folder.recovered.log);
+  if (!founding) {
+    return std::unexpected(founding.error());
+  }
+  folder.founding = std::move(*founding);
+  const FolderOwner owner = owner_of(folder.recovered, folder.founding);
+  if (auto refused = refuse_owner(path, owner, started)) {
+    return std::unexpected(*std::move(refused));
+  }
+  if (const auto strangers = listed_strangers(owner, started)) {
+    spdlog::warn("{}", *strangers);
+  }
+  if (const auto lacking = lacks_list(owner, started)) {
+    spdlog::warn("{}", *lacking);
+  }
+  if (folder.recovered.log.last.is_none()) {
+    if (auto done = set_states_of_lost_log_aside(files, path, state); !done) {
+      return std::unexpected(done.error());
+    }
+  }
+  const std::string& live = folder.state_file = folder.recovered.log.compaction.state_file;
+  const std::string state_file = live.empty() ? kFirstStateFile : live;
+  if (auto done = remove_left_over(files, path, state_file); !done) {
+    return std::unexpected(describe_folder_trouble(path, done.error()));
+  }
+  folder.state_options = std::move(state);
+  folder.state_options.disk = std::make_shared<chat::CheckedDisk>(folder.state_options.vfs);
+  folder.state_options.path = path + "/" + state_file;
+  open_state(folder, files, path, state_file);
+  if (folder.state && folder.state->applied() > folder.recovered.log.last) {
+    return std::unexpected(fmt::format(
+        "{} has applied entry {}, but the log ends at {}: they do not belong together. Is one of them an old "
+        "copy?",
+        folder.state_options.path, folder.state->applied().value(), folder.recovered.log.last.value()));
+  }
+  folder.applied_at_start = folder.state ? folder.state->applied() : folder.recovered.log.compaction.index;
+  folder.last_stamp =
+      newest_stamp(folder.recovered.log, folder.state ? folder.state->last_stamp() : chat::Stamp{});
+  return folder;
+}
+
+}  // namespace parley::node

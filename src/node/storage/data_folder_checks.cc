@@ -1,0 +1,137 @@
+#include "node/storage/data_folder_checks.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <filesystem>
+#include <system_error>
+
+#include "base/net/address.h"
+
+namespace parley::node {
+namespace {
+
+std::vector<raft::Member> all(const raft::Configuration& members) {
+  std::vector<raft::Member> everybody;
+  for (const auto* some : {&members.voters, &members.outgoing_voters, &members.learners}) {
+    for (const raft::Member& member : *some) {
+      if (std::ranges::find(everybody, member) == everybody.end()) {
+        everybody.push_back(member);
+      }
+    }
+  }
+  return everybody;
+}
+
+std::vector<std::uint32_t> strangers(const std::vector<raft::Member>& members, const StartedAs& started) {
+  std::vector<std::uint32_t> ids;
+  for (const ListedNode& node : started.listed) {
+    if (std::ranges::find(members, node.id, &raft::Member::id) == members.end()) {
+      ids.push_back(node.id.value());
+    }
+  }
+  return ids;
+}
+
+}  // namespace
+
+std::optional<std::string> refuse_owner(const std::string& path, const FolderOwner& owner,
+                                        const StartedAs& started) {
+  const std::vector<raft::Member> members = all(owner.members);
+  const bool names_others =
+      std::ranges::any_of(started.listed, [&](const ListedNode& node) { return node.id != started.id; });
+  if (members.size() == 1 && owner.was_founded_alone && names_others) {
+    return fmt::format(
+        "{} belongs to a cluster of one, node {}, which --cluster does not make a larger one. To go on with "
+        "its accounts and messages, leave --cluster out, and start the other nodes with --join and an empty "
+        "--data. To begin anew with them, take another --data, or add --reset once, which sets that data "
+        "aside",
+        path, members.front().id.value());
+  }
+  // An incarnation is chosen at random when a log is created, so it identifies the member that owns this log.
+  const auto same = std::ranges::find(members, owner.incarnation, &raft::Member::incarnation);
+  const bool is_own =
+      std::ranges::find(members, raft::Member{started.id, owner.incarnation}) != members.end();
+  if (same == members.end() || is_own) {
+    return std::nullopt;
+  }
+  return fmt::format(
+      "{} is the folder of node {}, and this is started as node {}: is --id or --data another node's?", path,
+      same->id.value(), started.id.value());
+}
+
+std::optional<std::string> listed_strangers(const FolderOwner& owner, const StartedAs& started) {
+  const std::vector<raft::Member> members = all(owner.members);
+  const std::vector<std::uint32_t> ids = strangers(members, started);
+  if (members.empty() || ids.empty()) {
+    return std::nullopt;
+  }
+  return fmt::format("--cluster names {} {}, which {} not of this cluster: a new one is started with --join",
+                     ids.size() == 1 ? "node" : "nodes", fmt::join(ids, ", "),
+                     ids.size() == 1 ? "is" : "are");
+}
+
+std::optional<std::string> lacks_list(const FolderOwner& owner, const StartedAs& started) {
+  const auto members = all(owner.members).size();
+  const bool is_listed_alone = started.listed.size() == 1 && started.listed.front().id == started.id;
+  const auto address = is_listed_alone ? base::parse_address(started.listed.front().peer_address)
+                                       : std::unexpected(std::string());
+  if (members < 2 || !address || !address->is_loopback()) {
+    return std::nullopt;
+  }
+  return fmt::format(
+      "this node is one of {}, and listens for the others at {}, where only this machine connects; start it "
+      "with "
+      "their --cluster list, or with --peer",
+      members, started.listed.front().peer_address);
+}
+
+std::string describe_folder_trouble(const std::string& path, const wal::DiskError& error) {
+  switch (error.errno_value) {
+    case EWOULDBLOCK:
+      return (error.path.ends_with("/lock") ? "a process on another machine works on this folder: "
+                                            : "another process works on this folder: ") +
+             path;
+    case ENOLCK:
+      return fmt::format(
+          "cannot lock the data folder {}: its file system has no locks; take another one, or "
+          "have it mounted with locks",
+          path);
+    case ENOENT: {
+      // Creating the data folder reported that it exists, but creating `log` inside it failed. So the data
+      // folder is a dangling symbolic link.
+      if (error.path == path + "/log") {
+        return fmt::format("cannot use the data folder {}: it is a link to a folder that does not exist",
+                           path);
+      }
+      if (error.path != path) {
+        return error.describe();
+      }
+      const auto parent = std::filesystem::path(path + "/").parent_path().parent_path();
+      return fmt::format("cannot make the data folder {}: {} does not exist", path, parent.string());
+    }
+    case ENOTDIR:
+      return fmt::format("cannot use the data folder {}: it is no folder, or below a file", path);
+    case EACCES:
+    case EPERM: {
+      const std::string why = std::generic_category().message(error.errno_value);
+      // The message shows the absolute path, because a system service starts in the root folder, where it may
+      // not write.
+      const std::string whole = std::filesystem::absolute(path).lexically_normal().string();
+      return error.path == path
+                 ? fmt::format("cannot make the data folder {}: {}; --data names another", whole, why)
+                 : fmt::format("cannot use the data folder {}: {} ({}); is it another user's?", path, why,
+                               error.path);
+    }
+    case EROFS:
+      return fmt::format("cannot write to the data folder {}: its file system is read-only", path);
+    default:
+      return error.path == path ? fmt::format("cannot make the data folder {}: {}", path,
+                                              std::generic_category().message(error.errno_value))
+                                : error.describe();
+  }
+}
+
+}  // namespace parley::node

@@ -1,0 +1,84 @@
+// DiskWriter runs the disk thread, which does all writing to the log. It stores all queued batches with one
+// write and one fdatasync (group commit). After 10 ms without work it seals the log: it appends an empty
+// batch, so that recovery cannot mistake the last real batch for a torn tail. It also deletes compacted
+// segments, one at a time.
+//
+// If the disk is full, the thread retries until there is free space. Any other failed write or sync ends the
+// process (rule 2). Retrying would be unsafe: the kernel may have marked the lost pages as clean, and a
+// second sync would then succeed without writing them.
+//
+// The core loop calls the methods that queue work.
+#pragma once
+
+#include <atomic>
+#include <chrono>
+#include <cstdint>
+#include <functional>
+#include <optional>
+#include <string>
+#include <thread>
+
+#include "base/threads/bounded_queue.h"
+#include "node/storage/log_write_queue.h"
+#include "raft/types.h"
+#include "wal/log.h"
+
+namespace parley::node {
+
+class DiskWriter {
+ public:
+  // Called on the disk thread when all batches up to `batch_number` are on stable storage.
+  using Stored = std::move_only_function<void(std::uint64_t batch_number)>;
+  // Called on the disk thread when the log can no longer be written.
+  using Failed = std::move_only_function<void(const std::string& what)>;
+
+  DiskWriter(wal::Log& log, Stored stored, Failed failed);
+  ~DiskWriter();
+  DiskWriter(const DiskWriter&) = delete;
+  DiskWriter& operator=(const DiskWriter&) = delete;
+
+  // Queues a batch. Batches must be passed in order of their numbers. If the queue is full, returns false and
+  // leaves `batch` unchanged.
+  [[nodiscard]] bool store(raft::StorageBatch& batch);
+  // Queues a compaction behind the batches that are already queued. Returns false if the queue is full.
+  [[nodiscard]] bool compact(const raft::CompactionPoint& point) { return queue_.try_push(point); }
+  // Queues the members' durable log positions, which the log records for rollback detection (rule 14).
+  // Returns false if the queue is full.
+  [[nodiscard]] bool remember(const std::vector<raft::StoredPlace>& places) {
+    return queue_.try_push(places);
+  }
+  // Writes the queued batches, seals the log, and joins the thread. Batches that are waiting for free space
+  // are dropped, which is safe because they were never acknowledged.
+  void stop();
+  // Stops as if the process had crashed: queued batches are dropped, and the log is not sealed.
+  void abandon();
+
+  // The number of synced writes since the start, and their total duration. Thread-safe.
+  [[nodiscard]] std::uint64_t writes() const { return writes_.load(std::memory_order_relaxed); }
+  [[nodiscard]] std::uint64_t write_us() const { return write_us_.load(std::memory_order_relaxed); }
+
+ private:
+  void run();
+  [[nodiscard]] bool work_on(std::vector<LogJob> jobs);
+  void tell_of_waiting();
+  [[nodiscard]] bool seal(std::chrono::steady_clock::time_point now);
+  [[nodiscard]] bool tidy_up(std::chrono::steady_clock::time_point now);
+
+  wal::Log& log_;
+  Stored stored_;
+  Failed failed_;
+  base::BoundedQueue<LogJob> queue_;
+  std::atomic<bool> is_stopping_{false};
+  std::atomic<bool> is_abandoned_{false};
+  std::atomic<std::uint64_t> writes_{0};
+  std::atomic<std::uint64_t> write_us_{0};
+  // The following fields are used only on the disk thread.
+  LogJobs jobs_;
+  std::chrono::steady_clock::time_point next_deletion_;
+  std::chrono::steady_clock::time_point next_attempt_;            // When to retry the blocked jobs.
+  std::optional<std::chrono::steady_clock::time_point> seal_at_;  // Empty if the log is already sealed.
+  bool has_told_ = false;  // The warning that writes are blocked has been logged.
+  std::jthread thread_;
+};
+
+}  // namespace parley::node

@@ -1,0 +1,66 @@
+// FreeSpaceMonitor polls the free space on the disks that hold the node's log and state. It has its own
+// thread, so that a hanging file system blocks no other work. Thread-safe.
+#pragma once
+
+#include <atomic>
+#include <condition_variable>
+#include <cstdint>
+#include <functional>
+#include <mutex>
+#include <optional>
+#include <stop_token>
+#include <string>
+#include <thread>
+
+#include "node/api/disk_space_level.h"
+#include "wal/file_system.h"
+
+namespace parley::node {
+
+class SpaceWatch {
+ public:
+  // Called on the monitor's thread whenever the free space level changes.
+  using Seen = std::move_only_function<void(SpaceSeen)>;
+  // Returns the size of the free pages inside the state file. Deleting rows does not shrink the file, but
+  // SQLite reuses their pages.
+  using Reusable = std::function<std::uint64_t()>;
+
+  SpaceWatch(wal::FileSystem& files, std::string data_folder, Reusable reusable_bytes, Seen seen);
+  ~SpaceWatch() { stop(); }
+  SpaceWatch(const SpaceWatch&) = delete;
+  SpaceWatch& operator=(const SpaceWatch&) = delete;
+
+  void stop();
+
+  // Returns the free bytes on the fuller disk, or nullopt if they have not been measured.
+  [[nodiscard]] std::optional<std::uint64_t> free_bytes() const;
+  // Returns an error message if writing `more_bytes` to the state's disk would cut into its reserve of free
+  // space.
+  [[nodiscard]] std::optional<std::string> why_not(std::uint64_t more_bytes) const;
+
+ private:
+  struct Disk {
+    std::string folder;
+    SpaceGauge gauge;
+    std::atomic<std::uint64_t> free_bytes{UINT64_MAX};
+    std::atomic<std::uint64_t> reserve_bytes{0};
+  };
+
+  void run(const std::stop_token& stop);
+  void look();
+  [[nodiscard]] Space look_at_state();
+  [[nodiscard]] Space look_at_log();
+  [[nodiscard]] static bool note(Disk& disk, const wal::DiskResult<wal::DiskRoom>& room);
+
+  wal::FileSystem& files_;
+  const Reusable reusable_bytes_;
+  Seen seen_;
+  Disk state_;
+  Disk log_;
+  Space told_ = Space::plenty;
+  std::mutex mutex_;  // Needed only for waiting on `stopped_`.
+  std::condition_variable_any stopped_;
+  std::jthread thread_;
+};
+
+}  // namespace parley::node

@@ -1,0 +1,42 @@
+// LogFetcher reads log entries that are no longer in memory from the disk. It has its own thread, so that
+// these reads delay neither Raft's ticks nor the log's syncs. The core loop calls fetch().
+#pragma once
+
+#include <functional>
+#include <string>
+#include <thread>
+#include <vector>
+
+#include "base/threads/bounded_queue.h"
+#include "raft/core.h"
+#include "wal/log.h"
+
+namespace parley::node {
+
+class LogFetcher {
+ public:
+  // Both callbacks run on the fetch thread. OnFailed is called if the log cannot be read, and the thread then
+  // exits.
+  using Fetched = std::move_only_function<void(raft::FetchRequest, std::vector<raft::Entry>)>;
+  using Failed = std::move_only_function<void(const std::string& what)>;
+
+  LogFetcher(const wal::Log& log, Fetched fetched, Failed failed);
+  ~LogFetcher();
+  LogFetcher(const LogFetcher&) = delete;
+  LogFetcher& operator=(const LogFetcher&) = delete;
+
+  // Queues a request. If the queue is full, returns false and leaves `request` unchanged.
+  [[nodiscard]] bool fetch(raft::FetchRequest& request) { return queue_.try_push(std::move(request)); }
+  void stop();
+
+ private:
+  void run();
+
+  const wal::Log& log_;
+  Fetched fetched_;
+  Failed failed_;
+  base::BoundedQueue<raft::FetchRequest> queue_;
+  std::jthread thread_;
+};
+
+}  // namespace parley::node

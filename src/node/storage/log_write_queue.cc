@@ -1,0 +1,115 @@
+#include "node/storage/log_write_queue.h"
+
+#include <algorithm>
+#include <iterator>
+#include <utility>
+
+namespace parley::node {
+namespace {
+
+// A batch that installs a snapshot must start a new write (rule 8).
+bool begins_write(const raft::StorageBatch& batch) { return batch.installed.has_value(); }
+
+}  // namespace
+
+wal::DiskResult<std::optional<std::uint64_t>> LogJobs::run(std::vector<LogJob> jobs) {
+  for (LogJob& job : jobs) {
+    if (auto* places = std::get_if<std::vector<raft::StoredPlace>>(&job)) {
+      log_.remember(std::move(*places));  // The log writes them with the next batch or seal.
+    } else {
+      jobs_.push_back(std::move(job));
+    }
+  }
+  waits_for_.reset();
+  std::optional<std::uint64_t> stored;
+  while (!jobs_.empty() && !waits_for_) {
+    if (auto done = store_next(stored); !done) {
+      return std::unexpected(done.error());
+    }
+  }
+  if (waits_for_) {
+    if (auto done = compact_first(); !done) {
+      return std::unexpected(done.error());
+    }
+  }
+  return stored;
+}
+
+wal::DiskResult<bool> LogJobs::store_next(std::optional<std::uint64_t>& stored) {
+  if (const auto* point = std::get_if<raft::CompactionPoint>(&jobs_.front())) {
+    auto done = compact(*point);
+    if (done && *done) {
+      jobs_.pop_front();
+    }
+    return done;
+  }
+  std::vector<raft::StorageBatch> batches;
+  while (!jobs_.empty()) {
+    auto* batch = std::get_if<raft::StorageBatch>(&jobs_.front());
+    if (batch == nullptr || (!batches.empty() && begins_write(*batch))) {
+      break;
+    }
+    batches.push_back(std::move(*batch));
+    jobs_.pop_front();
+  }
+  auto done = done_or_waits(log_.append_all(batches));
+  if (done && *done) {
+    stored = batches.back().number;
+  } else if (done) {
+    jobs_.insert(jobs_.begin(), std::make_move_iterator(batches.begin()),
+                 std::make_move_iterator(batches.end()));
+  }
+  return done;
+}
+
+wal::DiskResult<bool> LogJobs::compact(const raft::CompactionPoint& point) {
+  auto done = done_or_waits(log_.compact(point));
+  has_covered_ = has_covered_ || (done && *done);
+  return done;
+}
+
+// Runs compaction ahead of the blocked batches. This is safe because all entries up to a compaction point
+// were stored before the point was chosen, so no blocked batch changes them. Only the newest point is used,
+// since it covers the older ones.
+wal::DiskResult<void> LogJobs::compact_first() {
+  std::optional<raft::CompactionPoint> newest;
+  std::erase_if(jobs_, [&newest](LogJob& job) {
+    auto* point = std::get_if<raft::CompactionPoint>(&job);
+    if (point != nullptr) {
+      newest = std::move(*point);
+    }
+    return point != nullptr;
+  });
+  if (!newest) {
+    return {};
+  }
+  const auto done = compact(*newest);
+  if (!done) {
+    return std::unexpected(done.error());
+  }
+  if (!*done) {
+    jobs_.emplace_front(std::move(*newest));
+  }
+  return {};
+}
+
+wal::DiskResult<bool> LogJobs::done_or_waits(wal::DiskResult<void> done) {
+  if (!done && !done.error().may_pass()) {
+    return std::unexpected(done.error());
+  }
+  if (!done) {
+    waits_for_ = done.error();
+  }
+  return done.has_value();
+}
+
+wal::DiskResult<void> LogJobs::delete_covered() {
+  const auto deleted = log_.delete_covered();
+  if (!deleted) {
+    return std::unexpected(deleted.error());
+  }
+  has_covered_ = *deleted;
+  return {};
+}
+
+}  // namespace parley::node

@@ -1,0 +1,194 @@
+#include "node/watch/event_ring.h"
+
+#include <algorithm>
+
+#include "base/ensure.h"
+#include "chat/model/message_content.h"
+
+namespace parley::node {
+namespace {
+
+// Returns the room change if `event` notifies accounts that they are no longer in a room, or null for any
+// other event.
+const chat::RoomChanged* as_departure(const chat::Event& event) {
+  const auto* const changed = std::get_if<chat::RoomChanged>(&event.what);
+  return changed != nullptr && changed->change == chat::MemberChange::remove && !event.room ? changed
+                                                                                            : nullptr;
+}
+
+std::size_t size_bytes(const chat::Event& event) {
+  constexpr std::size_t kFixed_bytes = 256;
+  std::size_t bytes = kFixed_bytes + event.audience.size() * sizeof(chat::AccountId);
+  if (const auto* sent = std::get_if<chat::MessageSent>(&event.what)) {
+    bytes += sent->message.size_bytes() - kFixed_bytes;
+  }
+  if (const auto* changed = std::get_if<chat::MessageChanged>(&event.what)) {
+    bytes += changed->message.size_bytes();
+  }
+  // Events share a room's list of members, so its size is charged only to the room changes that create a new
+  // list.
+  if (const auto* changed = std::get_if<chat::RoomChanged>(&event.what); changed != nullptr && event.room) {
+    bytes += changed->room.topic.size() + event.room->size() * sizeof(chat::Listener);
+  }
+  if (const auto* departure = as_departure(event)) {
+    constexpr std::size_t kMapNode_bytes = 64;
+    bytes += departure->accounts.size() * kMapNode_bytes;
+  }
+  if (const auto* read = std::get_if<chat::MessagesRead>(&event.what)) {
+    bytes += 8 * read->message_ids.size();
+  }
+  if (const auto* deleted = std::get_if<chat::MessagesDeleted>(&event.what)) {
+    bytes += 8 * deleted->message_ids.size();
+  }
+  return bytes;
+}
+
+auto* message_in(auto& event) {
+  auto* const sent = std::get_if<chat::MessageSent>(&event.what);
+  auto* const changed = std::get_if<chat::MessageChanged>(&event.what);
+  return sent != nullptr ? &sent->message : changed != nullptr ? &changed->message : nullptr;
+}
+
+// Calls `visit` with the id of the message that `event` changes, and of the message that it quotes.
+void for_each_reference(const chat::Event& event, const auto& visit) {
+  const chat::Message* const message = message_in(event);
+  if (message == nullptr) {
+    return;
+  }
+  if (std::holds_alternative<chat::MessageChanged>(event.what)) {
+    visit(message->id);
+  }
+  if (message->details && !message->details->reply_to.id.is_none()) {
+    visit(message->details->reply_to.id);
+  }
+}
+
+// Whether the change deletes the message or one of its files.
+bool deletes_content(const chat::MessageChanged& changed) {
+  const chat::SharedDetails& details = changed.message.details;
+  return changed.change == chat::MessageChange::retract ||
+         (chat::changes_content(changed.change) && details &&
+          std::ranges::any_of(details->files, &chat::File::is_gone));
+}
+
+base::Position position_of_event(const chat::SharedEvent& event) { return event->position; }
+
+}  // namespace
+
+void Departures::add(const chat::Event& event) {
+  if (const auto* const departure = as_departure(event)) {
+    for (const chat::AccountId account : departure->accounts) {
+      last_[{account, departure->room.id}] = event.position;
+    }
+  }
+}
+
+void Departures::forget(const chat::Event& event) {
+  if (const auto* const departure = as_departure(event)) {
+    for (const chat::AccountId account : departure->accounts) {
+      const auto found = last_.find({account, departure->room.id});
+      if (found != last_.end() && found->second == event.position) {
+        last_.erase(found);
+      }
+    }
+  }
+}
+
+void Departures::copy_from(const Departures& other, chat::AccountId account) {
+  last_.insert(other.last_.lower_bound({account, {}}), other.last_.lower_bound({account.next(), {}}));
+}
+
+bool Departures::hides(const chat::Event& event, chat::AccountId account) const {
+  if (!event.room) {
+    return false;
+  }
+  const chat::Message* const message = message_in(event);
+  const chat::RoomId room =
+      message != nullptr ? message->conversation : std::get<chat::RoomChanged>(event.what).room.id;
+  const auto found = last_.find({account, room});
+  return found != last_.end() && event.position < found->second;
+}
+
+void EventRing::push(base::Position applied, std::vector<chat::SharedEvent> events) {
+  for (chat::SharedEvent& event : events) {
+    base::ensure(event->position > end_ || (!events_.empty() && event->position == events_.back()->position),
+                 "events come in order of position, each position once");
+    if (const auto* changed = std::get_if<chat::MessageChanged>(&event->what);
+        changed != nullptr && deletes_content(*changed)) {
+      replace_copies(changed->message);
+    }
+    append(std::move(event));
+  }
+  end_ = applied;
+  while (!events_.empty() && (events_.size() > max_events_ || bytes_ > max_bytes_)) {
+    // All events of one position are dropped together, so that the ring has every event after `floor_`.
+    floor_ = events_.front()->position;
+    while (!events_.empty() && events_.front()->position == floor_) {
+      drop_oldest();
+    }
+  }
+}
+
+void EventRing::append(chat::SharedEvent event) {
+  for_each_reference(*event, [&](chat::MessageId id) { references_.emplace(id, event->position); });
+  departures_.add(*event);
+  bytes_ += size_bytes(*event);
+  events_.push_back(std::move(event));
+}
+
+void EventRing::drop_oldest() {
+  const chat::Event& event = *events_.front();
+  for_each_reference(event, [&](chat::MessageId id) { references_.erase({id, event.position}); });
+  departures_.forget(event);
+  bytes_ -= size_bytes(event);
+  events_.pop_front();
+}
+
+void EventRing::replace_copies(const chat::Message& current) {
+  replace_copy_at(base::Position(current.id.value()), current);
+  for (auto it = references_.lower_bound({current.id, {}});
+       it != references_.end() && it->first == current.id; ++it) {
+    replace_copy_at(it->second, current);
+  }
+}
+
+void EventRing::replace_copy_at(base::Position position, const chat::Message& current) {
+  for (chat::SharedEvent& stored : std::ranges::equal_range(events_, position, {}, position_of_event)) {
+    ++events_examined_;
+    chat::Event event = *stored;
+    chat::Message* const message = message_in(event);
+    if (message == nullptr) {
+      continue;
+    }
+    if (message->id == current.id) {
+      // A retracted reply no longer quotes anything, so drop_oldest() would not find this entry.
+      if (message->details && (!current.details || current.details->reply_to.id.is_none())) {
+        references_.erase({message->details->reply_to.id, position});
+      }
+      *message = current;
+    } else if (message->details && message->details->reply_to.id == current.id) {
+      chat::MessageDetails details = *message->details;
+      details.reply_to.text = chat::quote_text(current.body);
+      message->details = chat::SharedDetails(std::move(details));
+    }
+    bytes_ = bytes_ - size_bytes(*stored) + size_bytes(event);
+    stored = std::make_shared<const chat::Event>(std::move(event));
+  }
+}
+
+void EventRing::skip_to(base::Position position) {
+  base::ensure(position >= end_, "the ring never goes back");
+  events_.clear();
+  references_.clear();
+  departures_ = {};
+  bytes_ = 0;
+  floor_ = position;
+  end_ = position;
+}
+
+std::vector<chat::SharedEvent> EventRing::after(base::Position after) const {
+  base::ensure(after >= floor_, "the ring has everything that it is asked for");
+  return {std::ranges::upper_bound(events_, after, {}, position_of_event), events_.end()};
+}
+
+}  // namespace parley::node

@@ -1,0 +1,163 @@
+// The WatchHub delivers the state machine's events to this node's watches (docs/architecture.md, Watches).
+// Only the hub's own thread advances a watch and calls its sink, so a watch receives each position once and
+// in order. An idle watch costs a periodic heartbeat and no queries.
+//
+// A watch goes through these stages:
+//   1. If this node lags, the watch waits until the node has applied its start position.
+//   2. Its session is checked.
+//   3. Missed events that the EventRing no longer has are replayed from the state, page by page. The session
+//      is then checked again. If the position is too old to replay, the watch gets one resync notice instead.
+//   4. It catches up from the ring.
+//   5. It is live, and receives each new event.
+//
+// Watches that resume at the same time share the work. One read snapshot checks many sessions, one scan
+// replays events for many watches (node/watch/replay_plan.h), and one pass over the ring lets all of them
+// catch up. The internal queues are bounded, because they hold each watch at most once.
+//
+// Missed events are filtered by current membership: a watch gets none of a room's events from before its
+// account last left that room, whether they come from the state or from the ring (see Departures).
+//
+// The end of a session is never missed. A session check sees every end up to the position of its read
+// snapshot, and later ends arrive as events.
+//
+// The apply thread calls publish() and skip_to(). Any thread may call watch().
+#pragma once
+
+#include <atomic>
+#include <chrono>
+#include <condition_variable>
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <functional>
+#include <map>
+#include <memory>
+#include <mutex>
+#include <optional>
+#include <span>
+#include <thread>
+#include <vector>
+
+#include "node/api/chat_node.h"
+#include "node/watch/event_ring.h"
+
+namespace parley::node {
+
+struct WatchLimits {
+  std::size_t ring_events = 65'536;
+  std::size_t ring_bytes = 32UL * 1024 * 1024;
+  std::size_t replay_page = 500;  // The most events or rows that one query of a replay reads.
+  // The assumed cost of replaying one account's events individually, in rows of a shared scan.
+  std::size_t rows_apart = 2'000;
+  std::chrono::milliseconds heartbeat{2000};
+};
+
+enum class WatchStage : std::uint8_t;
+
+class WatchHub {
+ public:
+  // The hub's interface to the rest of the node. Implementations must be thread-safe.
+  class World {
+   public:
+    virtual ~World() = default;
+    // Runs `done` with a read snapshot that includes every position passed to publish() so far.
+    virtual void read_applied(ReadCallback done) = 0;
+    [[nodiscard]] virtual AsOf as_of() const = 0;  // The hub ignores the position in the result.
+    [[nodiscard]] virtual bool is_writable() const = 0;
+    // Called at each heartbeat with the accounts that have a watch on this node, sorted by id.
+    virtual void are_present(std::vector<chat::AccountId>&& /*accounts*/) {}
+  };
+
+  // `applied` is the state's position at startup. Only events after it will be published.
+  WatchHub(World& world, WatchLimits limits, base::Position applied);
+  ~WatchHub();
+  WatchHub(const WatchHub&) = delete;
+  WatchHub& operator=(const WatchHub&) = delete;
+
+  // Publishes the events since the previous call. All entries up to `applied` must be committed, stored and
+  // applied.
+  void publish(base::Position applied, std::vector<chat::SharedEvent> events);
+  // Reports that the state has jumped to `position` without publishing the events in between. Watches replay
+  // those events from the state.
+  void skip_to(base::Position position);
+  [[nodiscard]] std::unique_ptr<Subscription> watch(const WatchStart& start, std::shared_ptr<WatchSink> sink);
+  // Returns true if this node has any watch. Thread-safe.
+  [[nodiscard]] bool is_watched() const { return watch_count_.load(std::memory_order_relaxed) > 0; }
+  // Ends every watch and joins the thread.
+  void stop();
+
+ private:
+  struct Watch;
+  struct Checked;
+  struct Page;
+  class Handle;
+  using WatchPtr = std::shared_ptr<Watch>;
+
+  void run();
+  [[nodiscard]] bool turn();  // Returns false if the hub is stopping.
+  void begin(const WatchPtr& watch);
+  void deliver(const std::vector<chat::SharedEvent>& events);
+  void move_waiting();
+  void catch_up();
+  void beat();
+  void fall_back();
+  void leave_gone();
+  void sweep();
+  // Delivers `events` to those of `watches` that are at `stage`, except for the events that `departures`
+  // hides.
+  void give_all(std::span<const chat::SharedEvent> events, std::span<const WatchPtr> watches,
+                WatchStage stage, const Departures& departures = {});
+  // Each of these two returns false if the watch has ended.
+  bool give(Watch& watch, const chat::SharedEvent& event);
+  bool heartbeat(Watch& watch);
+  void end(Watch& watch, const base::Error& why);
+  void leave(Watch& watch);  // Ends the watch without calling its sink.
+
+  // The following functions are defined in node/watch/watch_replay.cc.
+  void check(const WatchPtr& watch);
+  void send_checks();
+  [[nodiscard]] static Checked check_session(const WatchPtr& watch, chat::Reader& reader,
+                                             base::Position snapshot);
+  void take_checked(const Checked& checked);
+  void replay();
+  void scan(std::vector<WatchPtr>::iterator first, base::Position floor);
+  void read_page(Page page, base::Position floor);
+  static void fill(Page& page, base::Position floor, std::size_t limit, chat::Reader& reader,
+                   base::Position snapshot);
+  void take_page(const Page& page);
+
+  World& world_;
+  const WatchLimits limits_;
+
+  std::mutex mutex_;
+  std::condition_variable wake_;
+  EventRing ring_;                             // Guarded by `mutex_`.
+  std::vector<WatchPtr> arrived_;              // Guarded by `mutex_`.
+  std::vector<std::vector<Checked>> checked_;  // Guarded by `mutex_`.
+  std::vector<Page> pages_;                    // Guarded by `mutex_`.
+  std::atomic<std::size_t> watch_count_{0};    // Changed only while `mutex_` is held.
+  bool stopping_ = false;                      // Guarded by `mutex_`.
+
+  // The following fields are used only on the watch thread.
+  std::multimap<chat::AccountId, WatchPtr> watches_;
+  std::vector<WatchPtr> waiting_;  // Watches whose start position this node has not applied yet.
+  std::deque<WatchPtr> to_check_;
+  std::size_t check_batches_ = 0;
+  std::vector<WatchPtr> to_replay_;        // Checked watches whose cursor is older than the ring.
+  bool is_scanning_ = false;               // A page of the shared scan is being read.
+  std::optional<base::Position> scan_at_;  // The position that the shared scan has reached.
+  std::size_t replays_apart_ = 0;          // The number of individual replay pages being read.
+  std::vector<WatchPtr> catching_up_;      // Checked watches whose missed events are all in the ring.
+  // Watches for which the readable state is too far behind. They are retried at the next heartbeat.
+  std::vector<WatchPtr> stuck_;
+  base::Position delivered_;  // Live watches have received all events up to this position.
+  // Sampled before `delivered_` advances, so its age never makes the delivered events look fresher than they
+  // are.
+  AsOf as_of_;
+  bool has_ended_ = false;  // A watch has ended since the last remove_ended().
+  std::chrono::steady_clock::time_point next_heartbeat_;
+
+  std::jthread thread_;
+};
+
+}  // namespace parley::node

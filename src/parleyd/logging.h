@@ -1,0 +1,35 @@
+// Sets up parleyd's diagnostic logging. spdlog formats each line with its time and level, and passes it to a
+// StderrLogWriter. Any thread may log.
+#pragma once
+
+#include <spdlog/logger.h>
+
+#include <cstdint>
+#include <memory>
+#include <string>
+
+#include "parleyd/stderr_log_writer.h"
+
+namespace parley::parleyd {
+
+// Installs the default logger. Its constructor starts a thread, so main() creates it after prepare_process(),
+// and before anything else that has threads.
+class LogLines {
+ public:
+  LogLines();
+  // Waits up to two seconds for queued lines to be written.
+  ~LogLines();
+  LogLines(const LogLines&) = delete;
+  LogLines& operator=(const LogLines&) = delete;
+
+ private:
+  const std::shared_ptr<LogWriter> writer_;
+};
+
+[[nodiscard]] std::shared_ptr<LogWriter> make_log_writer(int file);
+
+// Returns a logger that does not block its callers. The exception is a critical line, which waits up to two
+// seconds to be written, because the process stops afterwards.
+[[nodiscard]] std::shared_ptr<spdlog::logger> make_logger(std::shared_ptr<LogWriter> writer);
+
+}  // namespace parley::parleyd

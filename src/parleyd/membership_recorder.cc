@@ -1,0 +1,177 @@
+#include "parleyd/membership_recorder.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+#include <spdlog/spdlog.h>
+
+#include <algorithm>
+#include <filesystem>
+#include <functional>
+#include <system_error>
+#include <utility>
+
+namespace parley::parleyd {
+namespace {
+
+constexpr const char* kHowToStartOver =
+    "To start a new, empty chat here instead, run parleyd once with --bootstrap, or delete that file";
+
+bool record_exists(const std::string& path) {
+  std::error_code error;
+  return std::filesystem::exists(path, error);
+}
+
+// Returns the record's possible paths in the TLS folder and beside the configuration file, in order of
+// preference.
+std::vector<std::string> record_paths_in_settings(const Options& options) {
+  std::vector<std::string> paths;
+  if (!options.tls_folder.empty()) {
+    paths.push_back(base::membership_record_in(options.tls_folder));
+  }
+  if (std::error_code error; std::filesystem::is_regular_file(options.config_file, error)) {
+    const std::filesystem::path config = std::filesystem::canonical(options.config_file, error);
+    paths.push_back(config.string() + ".members");
+    // In /etc/parley, the packaged service can write only to this folder, whether or not it uses TLS.
+    paths.push_back(base::membership_record_in(config.parent_path() / "tls"));
+  }
+  return paths;
+}
+
+std::string record_path_beside_data(const Options& options) {
+  std::error_code error;
+  const std::filesystem::path data = std::filesystem::absolute(options.data_folder, error) / "";
+  return data.lexically_normal().parent_path().string() + ".members";
+}
+
+std::vector<std::string> all_record_paths(const Options& options) {
+  std::vector<std::string> paths = record_paths_in_settings(options);
+  paths.push_back(record_path_beside_data(options));
+  return paths;
+}
+
+// Returns true if nothing in this node's settings shows that it belongs to a larger cluster.
+bool would_bootstrap_alone(const Options& options) { return options.cluster.size() == 1; }
+
+}  // namespace
+
+ClusterMemory::ClusterMemory(const Options& options) : options_(options) {
+  std::vector<std::string> paths = all_record_paths(options);
+  std::erase_if(paths, std::not_fn(record_exists));
+  if (paths.empty()) {
+    return;
+  }
+  // Use the newest copy. A run as root may have left a stale copy that the service cannot update.
+  found_path_ = *std::ranges::max_element(paths, {}, [](const std::string& path) {
+    std::error_code ignored;
+    return std::filesystem::last_write_time(path, ignored);
+  });
+  auto record = base::read_membership_record(found_path_);
+  record_ = record.value_or(base::MembershipRecord());
+  // A node with --join never bootstraps, and may be moving to another cluster.
+  if (options.bootstrap || !options.join.empty()) {
+    return;
+  }
+  if (record) {
+    decide();
+  } else {
+    guard_.refusal = refusal("this machine's membership record is unusable: " + record.error());
+  }
+}
+
+void ClusterMemory::decide() {
+  base::MembershipRecord others = record_;
+  std::erase_if(others, [this](const base::RecordedNode& node) { return node.id == options_.id; });
+  const bool is_enrolled_only =
+      std::ranges::any_of(others, [](const base::RecordedNode& node) { return node.id.is_none(); });
+  // --reset and --cluster both ask for a new cluster, unless the old one still exists.
+  const bool may_start_over = options_.reset || options_.has_cluster_list;
+  if (may_start_over && !(is_enrolled_only && would_bootstrap_alone(options_))) {
+    for (const base::RecordedNode& node : others) {
+      const bool is_listed =
+          std::ranges::find(options_.cluster, node.id, &ListedPeer::id) != options_.cluster.end();
+      if (!node.id.is_none() && !is_listed) {
+        guard_.must_be_empty.push_back(node.id);
+      }
+    }
+    return;
+  }
+  for (const base::RecordedNode& node : others) {
+    guard_.rejoin.push_back(base::to_string(node.peer_address));
+  }
+  // A former single server refuses to start without its data. If the record names another address, it was
+  // written by a different server that shares these settings, and does not apply.
+  if (others.empty() && (record_.empty() || record_.front().peer_address == options_.advertise_peer)) {
+    guard_.refusal = refusal(found_path_ + " shows that this machine has run a chat before");
+  }
+}
+
+std::string ClusterMemory::refusal(const std::string& evidence) const {
+  return fmt::format(
+      "{} holds no data, but {}. Check that the data disk is mounted and that --data is right, or stop the "
+      "service and "
+      "restore a backup with --restore. {}",
+      options_.data_folder, evidence, kHowToStartOver);
+}
+
+bool ClusterMemory::explain_wait() const {
+  if (!guard_.rejoin.empty()) {
+    spdlog::info("listening: {}; waiting for the cluster at {} to add this node", describe_node(options_),
+                 fmt::join(guard_.rejoin, ", "));
+  } else if (!guard_.must_be_empty.empty()) {
+    spdlog::info("listening: {}; waiting until the former members add this node, or are all empty too",
+                 describe_node(options_));
+  } else {
+    return false;
+  }
+  spdlog::info("{} holds no data, but {} shows that this machine belongs to a cluster. {}",
+               options_.data_folder, found_path_, kHowToStartOver);
+  return true;
+}
+
+void ClusterMemory::update(const node::NodeStatus& status) {
+  // A node that has just started or is still joining does not know the current members yet.
+  if (status.leader.is_none() ||
+      std::ranges::find(status.nodes, status.self, &node::PeerView::id) == status.nodes.end()) {
+    return;
+  }
+  base::MembershipRecord current;
+  for (const node::PeerView& member : status.nodes) {
+    if (auto address = base::parse_address(member.peer_address)) {
+      current.push_back({member.id, *std::move(address)});
+    } else if (const auto known = std::ranges::find(record_, member.id, &base::RecordedNode::id);
+               known != record_.end()) {
+      current.push_back(*known);
+    }
+  }
+  std::ranges::sort(current, {}, &base::RecordedNode::id);
+  if (current == record_) {
+    return;
+  }
+  record_ = std::move(current);
+  if (!store() && would_bootstrap_alone(options_) && record_.size() > 1) {
+    spdlog::warn(
+        "cannot write {}, so this node would start a new chat if it lost its data; name another member's "
+        "peer address with --join to prevent that",
+        all_record_paths(options_).front());
+  }
+}
+
+// Updates every existing copy of the record, so that no copy goes stale. If no copy can be updated, creates
+// one at the first writable path. Returns false if nothing was written.
+bool ClusterMemory::store() const {
+  const auto write = [this](const std::string& path) {
+    return base::write_membership_record(path, record_).has_value();
+  };
+  bool is_stored = false;
+  for (const std::string& path : all_record_paths(options_)) {
+    is_stored = (record_exists(path) && write(path)) || is_stored;
+  }
+  if (is_stored || std::ranges::any_of(record_paths_in_settings(options_), write)) {
+    return true;
+  }
+  // Write beside the data folder only for a member of a larger cluster. A single server that is configured by
+  // flags alone should create nothing outside its data folder.
+  return would_bootstrap_alone(options_) && record_.size() > 1 && write(record_path_beside_data(options_));
+}
+
+}  // namespace parley::parleyd

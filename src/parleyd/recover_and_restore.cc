@@ -1,0 +1,130 @@
+#include "parleyd/recover_and_restore.h"
+
+#include <fmt/chrono.h>
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <cstdio>
+#include <cstdlib>
+#include <ctime>
+
+#include "node/recovery/recover_alone.h"
+#include "node/recovery/restore_backup.h"
+#include "parleyd/member_probe.h"
+#include "raft/membership.h"
+#include "wal/file_system.h"
+
+namespace parley::parleyd {
+namespace {
+
+void tell(const Options& options, const node::Survival& survival) {
+  std::vector<std::uint32_t> nodes;
+  for (const raft::Member& member : raft::all_members(survival.members)) {
+    nodes.push_back(member.id.value());
+  }
+  fmt::print(
+      "Node {} was one of the cluster of nodes {}. Its data ends at entry {}, written {:%Y-%m-%d %H:%M:%S} "
+      "UTC.\n",
+      options.id.value(), fmt::join(nodes, ", "), survival.end.value(),
+      fmt::gmtime(static_cast<std::time_t>(survival.written_at_unix_ms / 1'000)));
+  for (const raft::StoredPlace& place : survival.had_more) {
+    const bool is_own = place.member.id == options.id;
+    fmt::print(
+        "{} had at least {} entries more, which are lost{}.\n",
+        is_own ? "This data is an older copy: the node" : fmt::format("Node {}", place.member.id.value()),
+        place.index.value() - survival.end.value(), is_own ? "" : " with it");
+  }
+  fmt::print(
+      "Writes that the other nodes acknowledged after this node's last entry are lost, "
+      "and so are recent files that had not reached this node.\n");
+  std::fflush(stdout);
+}
+
+std::string describe_probed(const ProbedMember& other, std::uint64_t applied_here) {
+  if (other.peer_address.empty()) {
+    return "was not contacted, because its address is not known";
+  }
+  const std::string at = "at " + other.peer_address;
+  switch (other.state) {
+    case MemberState::unreachable:
+      return at + " does not answer";
+    case MemberState::other_cluster:
+      return at + " no longer has this cluster's data";
+    case MemberState::unidentified:
+      return at + " answers on its peer port";
+    case MemberState::running:
+      break;
+  }
+  return fmt::format("{} is running{}, and has applied entry {} (this node: {})", at,
+                     other.accepts_writes ? " and accepts writes" : "", other.applied, applied_here);
+}
+
+// Prints the state of the other members. Returns false if the recovery must not continue.
+bool check_majority_is_gone(wal::FileSystem& files, const Options& options) {
+  const auto probe = probe_cluster(files, options);
+  if (!probe) {
+    return true;  // The recovery itself reports what is wrong with the folder.
+  }
+  for (const ProbedMember& other : probe->others) {
+    fmt::print("Node {} {}.\n", other.member.id.value(), describe_probed(other, probe->applied));
+  }
+  std::fflush(stdout);
+  if (!probe->has_majority() || options.force) {
+    return true;
+  }
+  if (std::ranges::none_of(probe->others, &ProbedMember::accepts_writes) &&
+      std::ranges::count(probe->others, MemberState::unidentified, &ProbedMember::state) > 0) {
+    fmt::print(
+        stderr,
+        "--recover-alone: enough nodes answer to form a majority, so a recovery could split the chat in "
+        "two. Not all of them could be asked whether they still have their data. If they have lost "
+        "it, stop them or add --force.\nNothing was changed.\n");
+    return false;
+  }
+  fmt::print(stderr,
+             "--recover-alone: the cluster still has a majority, so a recovery would split the chat in two. "
+             "Start this node without --recover-alone, and it rejoins the others. To create a separate chat "
+             "anyway, stop the other nodes or add --force.\nNothing was changed.\n");
+  return false;
+}
+
+}  // namespace
+
+int recover_alone(const Options& options) {
+  const auto files = wal::make_posix_file_system();
+  if (!check_majority_is_gone(*files, options)) {
+    return EXIT_FAILURE;
+  }
+  const auto done = node::go_on_alone(*files, {.data_folder = options.data_folder, .id = options.id},
+                                      [&](const node::Survival& survival) { tell(options, survival); });
+  if (!done) {
+    fmt::print(stderr, "--recover-alone: {}\nNothing was changed.\n", done.error());
+    return EXIT_FAILURE;
+  }
+  fmt::print(
+      "Node {} is a cluster of its own now, under a new id. Start it without --recover-alone. To add a "
+      "remaining node of the old cluster, start that node once with --reset, which sets its data aside, and "
+      "with --join and the address of this node.\n",
+      options.id.value());
+  return EXIT_SUCCESS;
+}
+
+int restore(const Options& options) {
+  fmt::print("Reading {}, and checking every row.\n", options.restore_file);
+  std::fflush(stdout);
+  const auto contents =
+      node::restore(*wal::make_posix_file_system(), options.restore_file, options.data_folder, options.id);
+  if (!contents) {
+    fmt::print(stderr, "--restore: {}\n", contents.error());
+    return EXIT_FAILURE;
+  }
+  fmt::print(
+      "Restored: {}.\nAccounts, passwords and sessions are those of that time, too.\nNode {} is a cluster of "
+      "its own, under a new id. Start it without --restore and --cluster; start the others with an empty "
+      "--data and --join.\n",
+      backup::describe(*contents), options.id.value());
+  return EXIT_SUCCESS;
+}
+
+}  // namespace parley::parleyd

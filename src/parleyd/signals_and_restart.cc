@@ -1,0 +1,83 @@
+#include "parleyd/signals_and_restart.h"
+
+#include <fcntl.h>
+#include <signal.h>
+#include <sys/prctl.h>
+#include <sys/resource.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <cstdio>
+#include <cstdlib>
+
+namespace parley::parleyd {
+namespace {
+
+sigset_t stop_signals() {
+  sigset_t signals;
+  sigemptyset(&signals);
+  sigaddset(&signals, SIGTERM);
+  sigaddset(&signals, SIGINT);
+  sigaddset(&signals, SIGHUP);
+  return signals;
+}
+
+bool has_terminal() {
+  const int terminal = ::open("/dev/tty", O_RDONLY | O_NOCTTY | O_CLOEXEC);
+  if (terminal >= 0) {
+    ::close(terminal);
+  }
+  return terminal >= 0;
+}
+
+}  // namespace
+
+void prepare_process() {
+  umask(077);
+  prctl(PR_SET_NAME, "parleyd");  // After restart_process(), the name would otherwise be "exe".
+  rlimit files{};
+  if (getrlimit(RLIMIT_NOFILE, &files) == 0 && files.rlim_cur < files.rlim_max) {
+    files.rlim_cur = files.rlim_max;
+    setrlimit(RLIMIT_NOFILE, &files);
+  }
+  signal(SIGPIPE, SIG_IGN);
+  // With a terminal, SIGHUP means that the terminal was closed, and stops the node like Ctrl-C. Without one,
+  // SIGHUP comes from log rotation tools and must not stop the node.
+  if (!has_terminal()) {
+    signal(SIGHUP, SIG_IGN);
+  }
+  const sigset_t signals = stop_signals();
+  pthread_sigmask(SIG_BLOCK, &signals, nullptr);  // Threads that start later inherit this mask.
+}
+
+int wait_for_stop() {
+  while (true) {
+    if (const auto number = wait_for_stop(std::chrono::hours(1))) {
+      return *number;
+    }
+  }
+}
+
+std::optional<int> wait_for_stop(std::chrono::milliseconds limit) {
+  const sigset_t signals = stop_signals();
+  const auto seconds = std::chrono::duration_cast<std::chrono::seconds>(limit);
+  const timespec most{.tv_sec = seconds.count(),
+                      .tv_nsec = std::chrono::nanoseconds(limit - seconds).count()};
+  const int number = sigtimedwait(&signals, nullptr, &most);
+  if (number < 0) {
+    return std::nullopt;
+  }
+  signal(SIGTERM, SIG_DFL);
+  signal(SIGINT, SIG_DFL);
+  signal(SIGHUP, SIG_DFL);
+  pthread_sigmask(SIG_UNBLOCK, &signals, nullptr);
+  return number;
+}
+
+int start_again(char** arguments) {
+  ::execv("/proc/self/exe", arguments);
+  std::perror("parleyd cannot start itself again");
+  return EXIT_FAILURE;
+}
+
+}  // namespace parley::parleyd

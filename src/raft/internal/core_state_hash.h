@@ -1,0 +1,14 @@
+// Hashes a CoreState, for checkers that remember which states they have visited. Equal states have equal
+// hashes. The hash covers only the fields that distinguish states in practice, so use operator== to establish
+// equality. Private to src/raft.
+#pragma once
+
+#include <cstdint>
+
+#include "raft/internal/core_state.h"
+
+namespace parley::raft {
+
+[[nodiscard]] std::uint64_t hash_of(const Machine& machine);
+
+}  // namespace parley::raft

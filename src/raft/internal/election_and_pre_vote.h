@@ -1,0 +1,46 @@
+// Leader election (Raft thesis 3.4), including pre-vote (9.6), the lease against disruptive candidates
+// (4.2.3) and the target's side of a leadership transfer (3.10). Private to src/raft.
+//
+// When its election timeout expires, a follower first becomes a pre-candidate and asks the voters whether
+// they would vote for it. This changes no term, so a node that is partitioned or behind cannot depose a
+// working leader. Only after winning the pre-vote does the node become a candidate, increment its term and
+// request real votes. The target of a leadership transfer skips the pre-vote.
+#pragma once
+
+#include <optional>
+
+#include "raft/internal/core_state.h"
+
+namespace parley::raft {
+
+// Leaves the current role and fails its pending reads. If `term` is newer, also clears the vote and drops the
+// messages that are waiting for the disk.
+void become_follower(Machine& machine, Term term, std::optional<Member> leader);
+
+// Starts a pre-vote, unless this node is the leader or may not lead. While disk_is_behind(), the attempt is
+// postponed from tick to tick.
+void campaign(Machine& machine);
+
+// Returns true if this node has entry 1, is allowed to campaign, and is a voter in its last committed
+// configuration or in a later one.
+[[nodiscard]] bool may_lead(const Machine& machine);
+
+// Returns true if this follower has heard from its leader, or this leader from a quorum, within the election
+// timeout. While the lease holds, the node ignores pre-vote requests, and ignores vote requests for a newer
+// term unless they are part of a leadership transfer.
+[[nodiscard]] bool lease_holds(const Machine& machine);
+// Returns true if any change to the log, term or vote is not stored yet. Such a node does not campaign: with
+// a hanging disk it could win the pre-vote and depose the leader, but never request votes (docs/consensus.md,
+// C11).
+[[nodiscard]] bool disk_is_behind(const Machine& machine);
+
+// Advances the election timer. Called on every tick in all roles except leader.
+void tick_election(Machine& machine);
+
+void handle(Machine& machine, const Message& message, const PreVoteRequest& request);
+void handle(Machine& machine, const Message& message, const PreVoteResponse& response);
+void handle(Machine& machine, const Message& message, const VoteRequest& request);
+void handle(Machine& machine, const Message& message, const VoteResponse& response);
+void handle(Machine& machine, const Message& message, const TimeoutNow& request);
+
+}  // namespace parley::raft

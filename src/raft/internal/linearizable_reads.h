@@ -1,0 +1,24 @@
+// Implements linearizable reads, from Core::read() to Output::reads, on a leader and on a follower. See
+// read_index.h for the queues and for the safety argument. Private to src/raft.
+#pragma once
+
+#include "raft/internal/core_state.h"
+
+namespace parley::raft {
+
+// Queues a read. Fails it at once if no leader is known or too many reads are pending.
+void start_read(Machine& machine, std::uint64_t read_id);
+// Fails all pending reads. Called before the node leaves its current role.
+void fail_reads(Machine& machine);
+// On a leader, answers the reads whose heartbeat round a quorum has acknowledged.
+void release_confirmed_reads(Machine& machine);
+// On a follower, sends the leader one request for all waiting reads. Called for each Output.
+void request_reads(Machine& machine);
+// On a follower, resends an unanswered request at the heartbeat interval, and fails its reads after an
+// election timeout.
+void tick_reads(Machine& machine);
+
+void handle(Machine& machine, const Message& message, const ReadIndexRequest& request);
+void handle(Machine& machine, const Message& message, const ReadIndexResponse& response);
+
+}  // namespace parley::raft

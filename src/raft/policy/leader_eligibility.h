@@ -1,0 +1,64 @@
+// LeaderEligibility decides whether this node's disk and state machine are healthy enough for it to lead
+// (docs/protocol.md, rules 11 and 16). An ineligible node does not campaign, and if it is the leader,
+// MembershipPolicy hands leadership over.
+//
+// A disk is stalled if a log write has taken more than half an election timeout. A stall makes a follower
+// ineligible at once. It makes a leader ineligible only if the other disks are doing better (see
+// DiskComparison) or if the stall lasts very long.
+//
+// The class is an optional companion of a Core. Used only on the core's thread.
+#pragma once
+
+#include <cstdint>
+#include <deque>
+#include <string_view>
+
+#include "raft/core.h"
+#include "raft/policy/disk_comparison.h"
+
+namespace parley::raft {
+
+class Fitness {
+ public:
+  // Call this after every Core::tick(). May append an empty entry to a leader's log (see DiskComparison).
+  void tick(Core& core);
+  // Call this when a StorageBatch is passed to the disk, in the order of the batch numbers.
+  void batch_leaves(std::uint64_t number);
+  // Call this when the batch `number` and all earlier ones are stored.
+  void batch_stored(std::uint64_t number);
+  // Reports whether the state machine can apply committed entries. The core learns of the change at the next
+  // look() or tick().
+  void can_apply(bool can) { can_apply_ = can; }
+  // Re-evaluates eligibility without waiting for the next tick, and enables or disables the core's campaigns.
+  void look(Core& core);
+
+  [[nodiscard]] bool has_batches_under_way() const { return !on_the_way_.empty(); }
+  // Returns true if this node is eligible to lead.
+  [[nodiscard]] bool is_fit() const { return can_apply_ && !is_unfit_by_disk_; }
+  // Returns a human-readable reason why this node is not eligible, or an empty string if it is eligible.
+  [[nodiscard]] std::string_view why_not() const;
+  // Like why_not(), but also reports the stalled disk of a leader that remains eligible.
+  [[nodiscard]] std::string_view trouble() const;
+
+ private:
+  // A batch's age is measured in ticks, not in clock time. A late tick counts only once, so a process that
+  // was paused or starved does not mistake the pause for a stalled disk (docs/protocol.md, rule 10).
+  struct Batch {
+    std::uint64_t number = 0;
+    std::uint64_t since_tick = 0;
+  };
+
+  // Returns how long the disk has had a write pending without completing any.
+  [[nodiscard]] std::uint64_t blocked_ticks() const;
+
+  std::uint64_t ticks_ = 0;
+  std::uint64_t last_stored_tick_ = 0;
+  DiskComparison comparison_;
+  std::deque<Batch> on_the_way_;  // Oldest first.
+  bool can_apply_ = true;
+  bool is_disk_stalled_ = false;
+  bool is_unfit_by_disk_ = false;  // Once set, stays set until the stall ends.
+  bool may_campaign_ = true;       // The value that was last passed to Core::may_campaign().
+};
+
+}  // namespace parley::raft

@@ -1,0 +1,171 @@
+// MembershipPolicy decides which nodes are members, which of them vote, and which one leads
+// (docs/protocol.md, rules 11, 12 and 16). It is an optional companion of a Core. On the leader, it
+//   - admits new nodes as learners, and promotes learners that have caught up,
+//   - demotes unresponsive voters to learners,
+//   - moves leadership away from a node that is not eligible to lead, and
+//   - moves leadership to the healthy voter with the highest priority.
+//
+// The policy never removes a node on its own; only an operator does. A member is "healthy" if it has
+// responded within the election timeout and is caught up.
+//
+// The policy is passive. It inspects the core and returns decisions:
+//
+//   const auto decision = policy.tick(core, candidacies);  // After each tick of the core.
+//   const auto result = policy.take_in(core, applicant);   // When a node asks to join.
+//
+// The caller must carry out a decision immediately or discard it. The three kinds map to
+// Core::propose_configuration(), which may still reject the change, Core::transfer_leadership() and
+// Core::step_down(). Used only on the core's thread.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <expected>
+#include <map>
+#include <optional>
+#include <variant>
+#include <vector>
+
+#include "raft/core.h"
+#include "raft/policy/candidacy.h"
+#include "raft/policy/step_down_procedure.h"
+
+namespace parley::raft {
+
+// Durations are in ticks of the core. The defaults assume ticks of 20 ms.
+struct StewardshipLimits {
+  std::size_t max_members = 9;  // Voters and learners together.
+  std::size_t min_voters = 3;   // Automatic demotion never leaves fewer voters than this.
+  // A new incarnation may replace a member only after that member has been inactive for this long.
+  std::uint64_t lives_ticks = 250;
+  // A new member becomes a voter after it has kept up for this long without a break. A demoted voter that
+  // returns does not wait: it is promoted as soon as its log is current.
+  std::uint64_t settled_ticks = 100;
+  // A voter that has been inactive for this long may be demoted.
+  std::uint64_t gone_ticks = 500;
+  // A voter with a higher priority than the leader takes over after being healthy for this long. The wait
+  // doubles each time that the node loses leadership.
+  std::uint64_t patience_ticks = 1'500;
+  // A node's earlier losses of leadership stop doubling its wait once it has led for this long.
+  std::uint64_t forgiven_ticks = 90'000;
+};
+
+struct ChangeMembers {
+  Configuration next;  // The argument for Core::propose_configuration().
+  bool operator==(const ChangeMembers&) const = default;
+};
+struct HandOver {
+  Member to;
+  bool by_order = false;  // True if an operator asked for it. Pass it to Core::transfer_leadership().
+  bool operator==(const HandOver&) const = default;
+};
+struct StepDown {
+  bool operator==(const StepDown&) const = default;
+};
+using Decision = std::variant<ChangeMembers, HandOver, StepDown>;
+
+// The reason why MembershipPolicy rejected a request. A comment that begins with method names applies only to
+// those methods.
+enum class StewardError : std::uint8_t {
+  not_leader,        // This node is not the leader, or is handing over. Ask the leader.
+  cannot_commit,     // The leader has no active quorum, or no commit in its term yet. Retry.
+  change_under_way,  // Another membership change is in progress. Retry.
+  already_member,    // add: a member already has this id.
+  id_lives,          // take_in, add: another incarnation with this id was active recently.
+  too_many_members,  // take_in, add: the cluster already has `max_members` members.
+  not_member,        // remove, replace, transfer: no member has this id.
+  still_alive,       // replace: the member is still active.
+  only_voter,        // The change would leave no voter.
+  loses_majority,    // Too few of the remaining voters are healthy.
+  loses_spare,       // remove: the remaining voters could not tolerate a failure. `force` overrides.
+  not_a_voter,       // transfer: the target is not a voter.
+  silent,            // transfer: the target has not responded within the election timeout.
+  behind,            // transfer: the target has not caught up.
+  not_fit,           // transfer: the target reports that it cannot lead.
+  nobody_fit,        // transfer without a target: no other voter can lead.
+};
+struct StewardRefusal {
+  StewardError why = StewardError::not_leader;
+  std::vector<NodeId> nodes{};  // For `loses_majority`: the voters that are not healthy.
+  bool operator==(const StewardRefusal&) const = default;
+};
+// The result of a request: a decision, a refusal, or nullopt if the cluster is already as requested.
+using StewardAnswer = std::expected<std::optional<Decision>, StewardRefusal>;
+
+class Stewardship {
+ public:
+  explicit Stewardship(StewardshipLimits limits = {}) : limits_(limits) {}
+
+  // Call this after every Core::tick() in every role, because followers also track which nodes lose
+  // leadership. Only a leader returns a decision.
+  [[nodiscard]] std::optional<Decision> tick(const Core& core, const Candidacies& candidacies);
+
+  // Returns the decision that makes this ineligible leader hand over or step down, or nullopt while a
+  // handover is pending. tick() does this too. Call it between ticks as soon as the node becomes ineligible,
+  // so that writes which the node returns for a retry are not appended to its own log again.
+  [[nodiscard]] std::optional<Decision> abdicate(const Core& core, const Candidacies& candidacies);
+
+  // Admits `applicant`, a running node with an empty log, as a learner. If an inactive member has the same
+  // id, the applicant replaces it. Repeating the request is harmless.
+  [[nodiscard]] StewardAnswer take_in(const Core& core, const Member& asker) const;
+
+  // The next four methods handle an operator's requests.
+  //
+  // Like take_in(), but fails if any member already has this id.
+  [[nodiscard]] StewardAnswer add(const Core& core, const Member& added) const;
+  // Removes a member. Unless `force` is set, fails if the cluster would lose its ability to tolerate a
+  // failure.
+  [[nodiscard]] StewardAnswer remove(const Core& core, NodeId id, bool force) const;
+  // Declares that this member's log is permanently lost, and demotes the member to a learner. The next node
+  // that joins with the same id and an empty log replaces it.
+  [[nodiscard]] StewardAnswer replace(const Core& core, NodeId id) const;
+  // Transfers leadership to the node `to`, or to the best other voter if `to` is none. The new leader is not
+  // displaced by higher priorities for as long as it leads.
+  [[nodiscard]] StewardAnswer transfer(const Core& core, const Candidacies& candidacies, NodeId to) const;
+
+ private:
+  // This leader's observations of one peer. Times are ticks.
+  struct Watch {
+    std::uint64_t heard_at = 0;
+    // The start of the current unbroken period in which the peer was healthy and eligible to lead.
+    std::optional<std::uint64_t> well_since;
+    bool is_new = false;  // True if this leader added the member and the member has not been a voter yet.
+  };
+  // The history of one node id, which is kept across terms.
+  struct Record {
+    std::uint32_t leaderships_lost = 0;
+  };
+  // One node's period as the leader.
+  struct Reign {
+    Member leader;
+    Term term;
+    std::uint64_t since = 0;
+    // True once `peer_health_` covers the members that this node inherited on becoming the leader.
+    bool has_watched = false;
+  };
+
+  void note_leader(const Core& core);
+  void watch(const Status& status, const Candidacies& candidacies);
+  void note_failed_hand_over(const Status& status);
+  [[nodiscard]] bool was_well_for(const Member& member, std::uint64_t ticks) const;
+  [[nodiscard]] std::uint64_t doubled(std::uint64_t ticks, std::uint32_t times) const;
+  [[nodiscard]] Record record_of(NodeId id) const;
+  [[nodiscard]] bool may_vote(const Status& status, const Member& learner) const;
+  [[nodiscard]] std::vector<Member> settled_learners(const Status& status) const;
+  [[nodiscard]] std::vector<Member> gone_voters(const Status& status, std::size_t voters) const;
+  [[nodiscard]] std::optional<Decision> improve_members(const Status& status) const;
+  [[nodiscard]] std::optional<Decision> improve_leader(const Status& status, const Candidacies& candidacies);
+  // Returns the best voter that has a higher priority than the leader and has been healthy for long enough,
+  // or nullptr.
+  [[nodiscard]] const PeerStatus* find_better(const Status& status, const Candidacies& candidacies) const;
+
+  StewardshipLimits limits_;
+  std::uint64_t now_ = 0;
+  std::optional<Reign> reign_;       // Of the most recent known leader.
+  std::map<Member, Watch> watches_;  // Filled only while this node leads.
+  std::map<NodeId, Record> records_;
+  std::optional<Member> asked_;  // The target of an automatic handover whose outcome is not known yet.
+  Abdication abdication_;
+};
+
+}  // namespace parley::raft

@@ -1,0 +1,82 @@
+#include "raft/policy/ranked_campaign.h"
+
+#include <algorithm>
+
+namespace parley::raft {
+namespace {
+
+constexpr std::int64_t kRankStep_us = 5'000;
+constexpr std::int64_t kJitter_us = 3'000;
+
+}  // namespace
+
+RankedCampaign::RankedCampaign(std::uint64_t seed, std::int64_t election_timeout_us)
+    : election_timeout_us_(election_timeout_us), random_(static_cast<std::minstd_rand::result_type>(seed)) {}
+
+std::int64_t RankedCampaign::jitter_us() {
+  return std::uniform_int_distribution<std::int64_t>(0, kJitter_us)(random_);
+}
+
+void RankedCampaign::begin(const Core& core, const Member& lost, const Candidacies& candidacies,
+                           std::int64_t now_us) {
+  // The remaining voters are ranked by descending priority, and then by ascending id.
+  const auto comes_before = [&](NodeId one, NodeId other) {
+    const std::uint32_t priority = priority_of(candidacies, one);
+    const std::uint32_t others = priority_of(candidacies, other);
+    return priority == others ? one < other : priority > others;
+  };
+  std::int64_t rank = 0;
+  std::int64_t left = 0;
+  const Configuration& configuration = core.configuration();
+  for (const auto* voters : {&configuration.voters, &configuration.outgoing_voters}) {
+    for (const Member& voter : *voters) {
+      if (voter != lost) {
+        ++left;
+        rank += comes_before(voter.id, core.config().self.id) ? 1 : 0;
+      }
+    }
+  }
+  due_us_ = now_us + rank * kRankStep_us + jitter_us();
+  last_turn_at_us_ = now_us + election_timeout_us_ + election_timeout_us_ / 10;
+  next_wait_us_ = std::max<std::int64_t>(left, 1) * kRankStep_us;
+  term_ = core.term();
+}
+
+// The delay exceeds kRankStep_us, because the other node must sync its disk before it requests votes.
+void RankedCampaign::give_way(std::int64_t now_us) {
+  if (due_us_) {
+    due_us_ = std::max(*due_us_, std::min(now_us + election_timeout_us_ / 5, last_turn_at_us_) + jitter_us());
+  }
+}
+
+bool RankedCampaign::take_turn(const Core& core, std::int64_t now_us) {
+  if (!due_us_ || now_us < *due_us_) {
+    return false;
+  }
+  if (core.leader()) {
+    due_us_.reset();
+    return false;
+  }
+  const bool is_last = now_us >= last_turn_at_us_;
+  if (core.is_disk_behind() && !is_last) {
+    // The core does not campaign until its log and vote are stored.
+    due_us_ = now_us + kRankStep_us + jitter_us();
+    return false;
+  }
+  // A new term means that an election is in progress, possibly this node's own. Skip this attempt and wait at
+  // least half an election timeout. That lets a node with a slow disk finish the election, and still resolves
+  // a split vote sooner than the core's timer would.
+  const bool is_disturbed = core.term() != term_;
+  term_ = core.term();
+  if (is_last) {
+    due_us_.reset();
+  } else {
+    const std::int64_t wait_us =
+        is_disturbed ? std::max(next_wait_us_, election_timeout_us_ / 2) : next_wait_us_;
+    due_us_ = std::min(now_us + wait_us, last_turn_at_us_) + jitter_us();
+    next_wait_us_ *= 2;
+  }
+  return !is_disturbed;
+}
+
+}  // namespace parley::raft

@@ -1,0 +1,47 @@
+// Verifies passwords, for logins and for writes that require the password, and enforces the login rate limit.
+//
+// The slow hash runs in the PasswordPool, outside any read snapshot. The command therefore carries the
+// version of the password that was verified, and the state machine refuses the command if the password has
+// changed since (rule 4). A wrong password is recorded in the log before the caller gets the error (rule 18).
+//
+// The functions may be called on any thread. Internal to src/service.
+#pragma once
+
+#include <functional>
+#include <string>
+
+#include "service/auth/authorization.h"
+
+namespace parley::service {
+
+// Looks up the credentials to verify against. Returns nullopt if there is no such account.
+using FindCredentials = std::function<base::Result<std::optional<chat::Credentials>>(chat::Reader&)>;
+
+struct OpenedSession {
+  std::string token;
+  chat::CommandResult result;
+};
+// Opens a session for the account that `find_credentials` returns, if `password` is correct. A missing
+// account and a wrong password both fail the call with `wrong_password_error`. Failed logins are counted
+// under `name`.
+void open_session(const CallBasePtr& call, chat::NameKey name, FindCredentials find, std::string password,
+                  base::Error wrong, std::move_only_function<void(const OpenedSession&)> opened);
+
+// A write that requires the account's password as well as a session.
+struct PasswordWrite {
+  std::string password;
+  // Builds the command for the verified password version. It is first called with an empty version, to look
+  // up a stored result before the token or the password can cause a refusal (rule 5).
+  std::function<chat::Command(const chat::Authority&, chat::PasswordVersion,
+                              const std::optional<chat::Origin>&)>
+      make;
+  // Optional. Completes the command after the password check, for example by hashing a new password.
+  std::move_only_function<void(chat::Command, std::move_only_function<void(chat::Command)>)> prepare;
+  WriteAnswer answer;
+};
+void write_with_password(const CallBasePtr& call, PasswordWrite write);
+
+// Generates a token for a new session. Fails if the node has no cluster yet.
+[[nodiscard]] base::Result<chat::NewToken> new_token(const node::ChatNode& node);
+
+}  // namespace parley::service

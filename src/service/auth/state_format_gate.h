@@ -1,0 +1,31 @@
+// Refuses commands that need a newer state format until all members support that format (docs/protocol.md,
+// rule 19). The functions may be called on any thread. Internal to src/service.
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <optional>
+
+#include "service/auth/authorization.h"
+#include "service/call.h"
+
+namespace parley::service {
+
+// Runs `then` if commands of `format` may be proposed. Otherwise fails the call with UPGRADE_UNFINISHED.
+void with_format(const std::shared_ptr<CallBase>& call, chat::StateFormat format,
+                 std::move_only_function<void()> then);
+
+// Checks that the command's state format may be used, fills in its request key and principal, and proposes it
+// with write_as_session().
+void write_formatted(const CallBasePtr& call, const std::string& request_id, chat::Command command,
+                     WriteAnswer answer);
+// Like the overload above, for a write whose response contains only the position.
+void write_formatted(const auto& call, chat::Command command) {
+  write_formatted(call, call->request().request_id(), std::move(command), answer_position(call));
+}
+
+// Returns the call's origin, marked with the newest usable state format. Returns nullopt if the usable format
+// is too old to store origins. This is for commands in which the origin is optional.
+[[nodiscard]] std::optional<chat::Origin> origin_if_understood(const CallBase& call);
+
+}  // namespace parley::service

@@ -1,0 +1,313 @@
+#include "service/encoding/api_conversion.h"
+
+#include <algorithm>
+#include <type_traits>
+#include <variant>
+
+#include "base/hex.h"
+
+namespace parley::service {
+namespace {
+
+v1::Role role_of(bool is_leader, bool is_candidate) {
+  if (is_leader) {
+    return v1::ROLE_LEADER;
+  }
+  return is_candidate ? v1::ROLE_CANDIDATE : v1::ROLE_FOLLOWER;
+}
+
+void convert(const node::PeerView& peer, v1::Node& out) {
+  out.set_id(peer.id.value());
+  out.set_role(role_of(peer.is_leader, peer.is_candidate));
+  out.set_suffrage(peer.is_voter ? v1::SUFFRAGE_VOTER : v1::SUFFRAGE_LEARNER);
+  out.set_peer_addr(peer.peer_address);
+  out.set_client_addr(peer.client_address);
+  out.set_http_addr(peer.http_address);
+  out.set_match_index(peer.match_index);
+  if (peer.last_contact_ms) {
+    out.set_last_contact_ms(*peer.last_contact_ms);
+  }
+  out.set_healthy(peer.healthy);
+  out.set_disk_full(peer.is_disk_full);
+}
+
+void add_ids(const auto& from, auto& out) {
+  for (const auto id : from) {
+    out.Add(id.value());
+  }
+}
+
+void put_quote(const chat::Quote& quote, v1::Quote& out) {
+  out.set_message_id(quote.id.value());
+  if (!quote.sender.is_none()) {
+    out.set_sender(quote.sender_name);
+    out.set_sender_id(quote.sender.value());
+    out.set_text(quote.text);
+    set_time(*out.mutable_sent_at(), quote.sent_at_unix_ms);
+  }
+}
+
+void put_details(const chat::MessageDetails& details, chat::AccountId viewer, v1::MessageDetails& out) {
+  out.set_version(details.version.value());
+  if (!details.reply_to.id.is_none()) {
+    put_quote(details.reply_to, *out.mutable_reply_to());
+  }
+  if (details.edited_at_unix_ms != 0) {
+    set_time(*out.mutable_edited_at(), details.edited_at_unix_ms);
+  }
+  out.set_retracted(details.is_retracted);
+  out.set_pinned(details.is_pinned);
+  for (const chat::Reaction& reaction : details.reactions) {
+    v1::Reaction& one = *out.add_reactions();
+    one.set_emoji(reaction.emoji);
+    one.set_count(static_cast<std::uint32_t>(reaction.accounts.size()));
+    one.mutable_names()->Add(reaction.names.begin(), reaction.names.end());
+    one.set_mine(std::ranges::find(reaction.accounts, viewer) != reaction.accounts.end());
+  }
+  for (const chat::File& file : details.files) {
+    service::convert(file, *out.add_files());
+  }
+  for (const chat::AccountId account : details.mentioned) {
+    account.is_none() ? out.set_mentions_all(true) : out.add_mentioned_ids(account.value());
+  }
+}
+
+// Returns true if the message quotes one that lies before the part of the room's history that `viewer` may
+// read. All members share the event, so the quote has to be hidden per viewer.
+bool hides_quote(const chat::Event& event, const chat::Message& message, chat::AccountId viewer) {
+  return event.room && message.details && !message.details->reply_to.id.is_none() &&
+         message.details->reply_to.id <= find_listener(event.room, viewer)->reads_after;
+}
+
+bool is_personal_message(const chat::Event& event, const chat::Message& message, chat::AccountId viewer) {
+  const auto has_reacted = [viewer](const chat::Reaction& reaction) {
+    return std::ranges::find(reaction.accounts, viewer) != reaction.accounts.end();
+  };
+  return viewer == message.sender || hides_quote(event, message, viewer) ||
+         (message.details && std::ranges::any_of(message.details->reactions, has_reacted));
+}
+
+void put_message_of(const chat::Event& event, const chat::Message& message, chat::AccountId viewer,
+                    v1::Message& out) {
+  service::convert(message, viewer, out);
+  if (hides_quote(event, message, viewer)) {
+    out.mutable_details()->clear_reply_to();
+    put_quote({.id = message.details->reply_to.id}, *out.mutable_details()->mutable_reply_to());
+  }
+}
+
+}  // namespace
+
+void set_time(google::protobuf::Timestamp& out, std::int64_t unix_ms) {
+  out.set_seconds(unix_ms / 1000);
+  out.set_nanos(static_cast<std::int32_t>(unix_ms % 1000) * 1'000'000);
+}
+
+void convert(const chat::Account& account, v1::Account& out) {
+  out.set_name(account.name);
+  out.set_id(account.id.value());
+  set_time(*out.mutable_created_at(), account.created_at_unix_ms);
+}
+
+void convert(const chat::Message& message, chat::AccountId viewer, v1::Message& out) {
+  out.set_id(message.id.value());
+  out.set_sender(message.sender_name);
+  if (!message.recipient.is_none()) {
+    out.set_recipient(message.recipient_name);
+  } else {
+    out.set_room_id(message.conversation.value());
+    if (!message.recipient_name.empty()) {
+      out.mutable_details()->set_room(message.recipient_name);
+    }
+  }
+  if (message.details) {
+    put_details(*message.details, viewer, *out.mutable_details());
+  }
+  out.set_body(message.body);
+  set_time(*out.mutable_sent_at(), message.sent_at_unix_ms);
+  out.set_read(message.read);
+  out.set_conversation_id(message.conversation.value());
+  out.set_sender_id(message.sender.value());
+  out.set_recipient_id(message.recipient.value());
+  if (viewer == message.sender) {
+    out.set_request_id(message.request_id);
+  }
+}
+
+void convert(const chat::File& file, v1::File& out) {
+  out.set_id(file.id.value());
+  out.set_name(file.label.name);
+  out.set_media_type(file.label.media_type);
+  out.set_size_bytes(file.label.size_bytes);
+  out.set_width(file.label.width);
+  out.set_height(file.label.height);
+  out.set_preview_bytes(file.label.preview_bytes);
+  out.set_gone(file.is_gone());
+}
+
+void convert(const chat::ConversationRow& row, chat::AccountId viewer, v1::Conversation& out) {
+  out.set_id(row.id.value());
+  out.set_peer(row.peer_name);
+  out.set_peer_gone(row.peer_gone);
+  if (!row.last_message.id.is_none()) {
+    convert(row.last_message, viewer, *out.mutable_last_message());
+  }
+  out.set_unread_count(row.unread_count);
+}
+
+void convert(const chat::UnreadRow& row, v1::UnreadCount& out) {
+  out.set_conversation_id(row.conversation.value());
+  out.set_peer(row.peer_name);
+  out.set_unread_count(row.unread_count);
+}
+
+void convert(const chat::Hit& hit, chat::AccountId viewer, v1::Hit& out) {
+  convert(hit.message, viewer, *out.mutable_message());
+  if (!hit.before.id.is_none()) {
+    put_quote(hit.before, *out.mutable_before());
+  }
+  if (!hit.after.id.is_none()) {
+    put_quote(hit.after, *out.mutable_after());
+  }
+}
+
+void convert(const chat::Profile& profile, bool is_online, v1::Profile& out) {
+  out.set_account_id(profile.account.value());
+  out.set_name(profile.name);
+  out.set_display_name(profile.display_name);
+  out.set_about(profile.about);
+  out.set_online(is_online);
+  out.set_picture_id(profile.picture.value());
+  out.set_gone(!profile.is_alive);
+}
+
+void convert(const chat::RoomView& view, v1::Room& out) {
+  out.set_id(view.room.id.value());
+  out.set_name(view.room.name);
+  out.set_topic(view.room.topic);
+  out.set_by_invitation(view.room.by_invitation);
+  out.set_hides_past(view.room.hides_past);
+  out.set_archived(view.room.is_archived);
+  out.set_member_count(view.room.member_count);
+  out.set_picture_id(view.picture.value());
+  if (!view.seat) {
+    return;
+  }
+  v1::Seat& seat = *out.mutable_seat();
+  seat.set_owner(view.seat->is_owner);
+  seat.set_muted(view.seat->is_muted);
+  seat.set_read_up_to(view.seat->read_up_to.value());
+  seat.set_unread_count(view.unread_count);
+  seat.set_mention_count(view.mention_count);
+  if (!view.last_message.id.is_none()) {
+    put_quote(view.last_message, *seat.mutable_last_message());
+  }
+}
+
+void convert(const node::AsOf& as_of, v1::AsOf& out) {
+  out.set_position(as_of.position.value());
+  if (as_of.age_ms) {
+    out.set_age_ms(*as_of.age_ms);
+  }
+  out.set_cluster_id(base::to_string(as_of.cluster_id));
+}
+
+bool has_personal_view(const chat::Event& event, chat::AccountId viewer) {
+  if (viewer == event.author) {
+    return true;
+  }
+  if (const auto* sent = std::get_if<chat::MessageSent>(&event.what)) {
+    return is_personal_message(event, sent->message, viewer);
+  }
+  const auto* changed = std::get_if<chat::MessageChanged>(&event.what);
+  return changed != nullptr && is_personal_message(event, changed->message, viewer);
+}
+
+// Every dependency on `viewer` in this function must be mirrored in has_personal_view(). Otherwise the event
+// view cache would send one viewer's version to other viewers.
+void convert(const chat::Event& event, chat::AccountId viewer, v1::WatchResponse& out) {
+  out.set_position(event.position.value());
+  if (viewer == event.author) {
+    out.set_request_id(event.request_id);
+  }
+  std::visit(
+      [&]<class What>(const What& what) {
+        if constexpr (std::is_same_v<What, chat::MessageSent>) {
+          put_message_of(event, what.message, viewer, *out.mutable_message());
+        } else if constexpr (std::is_same_v<What, chat::MessagesRead>) {
+          add_ids(what.message_ids, *out.mutable_read()->mutable_message_ids());
+          out.mutable_read()->set_reader(what.reader_name);
+        } else if constexpr (std::is_same_v<What, chat::MessagesDeleted>) {
+          add_ids(what.message_ids, *out.mutable_deleted()->mutable_message_ids());
+        } else if constexpr (std::is_same_v<What, chat::AccountGone>) {
+          out.mutable_account_gone()->set_name(what.name);
+          out.mutable_account_gone()->set_account_id(what.account.value());
+        } else if constexpr (std::is_same_v<What, chat::MessageChanged>) {
+          v1::MessageChanged& changed = *out.mutable_message_changed();
+          put_message_of(event, what.message, viewer, *changed.mutable_message());
+          changed.set_change(static_cast<v1::MessageChange>(what.change));
+          changed.set_actor(what.actor_name);
+          changed.set_emoji(what.emoji);
+        } else if constexpr (std::is_same_v<What, chat::RoomChanged>) {
+          v1::RoomChanged& changed = *out.mutable_room_changed();
+          convert(chat::RoomView{.room = what.room, .picture = what.picture}, *changed.mutable_room());
+          changed.set_change(static_cast<v1::MemberChange>(what.change));
+          changed.set_actor(what.actor_name);
+          add_ids(what.accounts, *changed.mutable_account_ids());
+        } else if constexpr (std::is_same_v<What, chat::SeatChanged>) {
+          out.mutable_seat_changed()->set_room_id(what.room.value());
+          out.mutable_seat_changed()->set_read_up_to(what.read_up_to.value());
+          out.mutable_seat_changed()->set_muted(what.is_muted);
+        } else if constexpr (std::is_same_v<What, chat::ProfileChanged>) {
+          convert(what.profile, false, *out.mutable_profile_changed());
+        } else {
+          static_assert(std::is_same_v<What, chat::SessionsEnded>);  // Ends watches, and is never sent.
+        }
+      },
+      event.what);
+}
+
+void convert(const node::NodeStatus& status, v1::GetStatusResponse& out) {
+  out.set_cluster_id(base::to_string(status.cluster_id));
+  out.set_node_id(status.self.value());
+  out.set_role(role_of(status.is_leader, status.is_candidate));
+  out.set_term(status.term);
+  out.set_leader_id(status.leader.value());
+  out.set_commit_index(status.commit_index);
+  out.set_applied_index(status.applied_index);
+  for (const auto& peer : status.nodes) {
+    convert(peer, *out.add_nodes());
+  }
+  out.set_writable(status.writable);
+  out.set_acknowledged_writes(status.acknowledged_writes);
+  for (const auto& change : status.leader_changes) {
+    auto& item = *out.add_leader_changes();
+    item.set_term(change.term);
+    item.set_leader_id(change.leader.value());
+    set_time(*item.mutable_at(), change.at_unix_ms);
+    if (change.gap_ms) {
+      item.set_gap_ms(*change.gap_ms);
+    }
+  }
+  convert(status.as_of, *out.mutable_as_of());
+  out.set_log_entries(status.log_entries);
+  out.set_trouble(status.trouble);
+  out.set_disks_full(status.are_disks_full);
+}
+
+void convert(const base::Error& error, v1::ErrorInfo& out) {
+  out.set_reason(error.reason);
+  out.set_outcome(error.outcome == base::Outcome::unknown ? v1::OUTCOME_UNKNOWN : v1::OUTCOME_REFUSED);
+  out.set_field(error.field);
+  out.set_limit(error.limit);
+  for (const auto id : error.message_ids) {
+    out.add_message_ids(id);
+  }
+  out.set_retry_after_ms(error.retry_after_ms);
+  if (error.server_time_unix_ms != 0) {
+    set_time(*out.mutable_server_time(), error.server_time_unix_ms);
+  }
+  out.set_position(error.position.value());
+}
+
+}  // namespace parley::service

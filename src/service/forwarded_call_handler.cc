@@ -1,0 +1,33 @@
+#include "service/forwarded_call_handler.h"
+
+#include <optional>
+#include <string>
+
+namespace parley::service {
+
+void PeerCalls::on_call(node::ApiCall call, node::Deadline deadline, node::ApiCallback done) {
+  const std::string_view path = call.method;
+  const auto slash = path.find('/');
+  const auto method = slash == std::string_view::npos
+                          ? std::nullopt
+                          : find_method(path.substr(0, slash), path.substr(slash + 1));
+  if (!method || info(*method).kind != MethodKind::unary || info(*method).stays_here) {
+    done(std::unexpected(base::refused(base::Code::unimplemented, "UNKNOWN_METHOD",
+                                       "The leader does not know " + call.method +
+                                           ", or answers it for "
+                                           "itself alone.")));
+    return;
+  }
+  // An admin operation counts as the operator's, because the forwarding node accepts it only on its admin
+  // socket.
+  begin_call(state_, *method, call.request.view(),
+             {.authorization = std::move(call.authorization),
+              .deadline = deadline,
+              .is_forwarded = true,
+              .is_operator = info(*method).is_order || call.is_operator,
+              .address = std::move(call.address),
+              .user_agent = std::move(call.user_agent)},
+             std::move(done));
+}
+
+}  // namespace parley::service

@@ -1,0 +1,30 @@
+// ForwardedCallHandler serves the API calls that other nodes forward to this node, because their own state is
+// unusable (rule 16) or the call is an admin operation. They run like local calls, but are never forwarded
+// again. The Service owns the handler, and the node uses it for as long as it exists. Thread-safe. Internal
+// to src/service.
+#pragma once
+
+#include <memory>
+#include <string_view>
+#include <utility>
+
+#include "node/api/chat_node.h"
+#include "service/service.h"
+
+namespace parley::service {
+
+class PeerCalls : public node::ApiHandler {
+ public:
+  explicit PeerCalls(std::shared_ptr<Service::State> state) : state_(std::move(state)) {}
+  void on_call(node::ApiCall call, node::Deadline deadline, node::ApiCallback done) override;
+
+ private:
+  std::shared_ptr<Service::State> state_;
+};
+
+// Checks the load limits and runs the method's handler. Defined in service.cc, where Service::call() also
+// uses it.
+void begin_call(const std::shared_ptr<Service::State>& state, MethodId method, std::string_view request,
+                CallContext context, ReplyCallback done);
+
+}  // namespace parley::service

@@ -1,0 +1,157 @@
+// The handlers of CreateAccount, DeleteAccount, GetAccount and ListAccounts.
+#include <memory>
+#include <string>
+#include <utility>
+
+#include "chat/model/errors.h"
+#include "chat/model/request_validation.h"
+#include "service/auth/login_and_rate_limit.h"
+#include "service/auth/new_password.h"
+#include "service/auth/state_format_gate.h"
+#include "service/encoding/api_conversion.h"
+#include "service/handlers.h"
+#include "service/request_validation.h"
+
+namespace parley::service {
+namespace {
+
+using CreatePtr = CallPtr<v1::CreateAccountRequest, v1::CreateAccountResponse>;
+
+void answer_created(const CreatePtr& call, const std::string& token, const chat::CommandResult& session,
+                    const chat::Account& account, base::Position created_at) {
+  auto& response = call->response();
+  convert(account, *response.mutable_account());
+  response.set_token(token);
+  set_time(*response.mutable_expires_at(), session.session_expires_at_unix_ms);
+  response.set_position(created_at.value());
+  call->succeed();
+}
+
+// Handles a CreateAccount whose request id has already created the account (rule 5). A caller with the
+// account's password gets a new session and the original position. Any other caller gets REQUEST_ID_REUSED,
+// and learns nothing about the first request.
+void create_again(const CreatePtr& call, const chat::CommandResult& first) {
+  auto account = std::make_shared<chat::Account>();
+  auto find = [id = first.account, account](chat::Reader& reader) {
+    auto credentials = reader.credentials(id);
+    if (credentials && *credentials) {
+      *account = (*credentials)->account;
+    }
+    return credentials;
+  };
+  open_session(call, chat::key_of_name(first.account_name), std::move(find), call->request().password(),
+               chat::request_id_reused(),
+               [call, account, position = first.position](const OpenedSession& session) {
+                 answer_created(call, session.token, session.result, *account, position);
+               });
+}
+
+void propose_account(const CreatePtr& call, chat::CreateAccount command) {
+  auto token = new_token(call->node());
+  if (!token) {
+    call->fail(std::move(token).error());
+    return;
+  }
+  command.session = token->hash;
+  command.origin = origin_if_understood(*call);
+  if (!command.origin) {
+    command.invitation.reset();  // The cluster's state format is too old to have invitations.
+  }
+  propose(
+      call, sealed(std::move(command)), [call, token = *std::move(token)](const chat::CommandResult& result) {
+        if (result.verdict == chat::Verdict::created_before) {
+          create_again(call, result);
+        } else if (result.verdict != chat::Verdict::done) {
+          call->fail(chat::to_error(result));
+        } else {
+          call->service().sessions.add(token.hash, result.account);
+          answer_created(call, token.text, result,
+                         {result.account, result.account_name, result.created_at_unix_ms}, result.position);
+        }
+      });
+}
+
+}  // namespace
+
+void create_account(const CreatePtr& call) {
+  auto name = chat::check_name(call->request().name());
+  const auto password = check_new_password(call->request().password(), "password");
+  auto request_id = request_id_of(*call, call->request().request_id());
+  if (refused_any(*call, name, password, request_id)) {
+    return;
+  }
+  chat::CreateAccount command{.request = {.id = *request_id}, .name = *std::move(name)};
+  if (!call->request().invitation().empty()) {
+    command.invitation = chat::hash_of_code(call->request().invitation());
+  }
+  if_admitted(call, command, !command.invitation, [call, command] {
+    hash_password(call, call->request().password(), [call, ready = command](std::string hash) mutable {
+      ready.password_hash = std::move(hash);
+      propose_account(call, std::move(ready));
+    });
+  });
+}
+
+void delete_account(const CallPtr<v1::DeleteAccountRequest, v1::DeleteAccountResponse>& call) {
+  const auto password = chat::check_password(call->request().password());
+  const auto request_id = request_id_of(*call, call->request().request_id());
+  if (refused_any(*call, password, request_id)) {
+    return;
+  }
+  write_with_password(call, {.password = call->request().password(),
+                             .make =
+                                 [id = *request_id](const chat::Authority& authority,
+                                                    chat::PasswordVersion checked, const auto& origin) {
+                                   return sealed(chat::DeleteAccount{{.id = id}, authority, checked, origin});
+                                 },
+                             .answer = answer_position(call)});
+}
+
+void get_account(const CallPtr<v1::GetAccountRequest, v1::GetAccountResponse>& call) {
+  auto name = chat::check_name(call->request().name());
+  if (refused_any(*call, name)) {
+    return;
+  }
+  read_as_session(call, call->request().stale(),
+                  [call, name = *std::move(name)](chat::Reader& reader, const chat::SessionInfo&,
+                                                  const node::AsOf& as_of) {
+                    const auto account = reader.account(name);
+                    if (refused_any(*call, account)) {
+                      return;
+                    }
+                    const auto standing = reader.standing(account->id);
+                    if (refused_any(*call, standing)) {
+                      return;
+                    }
+                    call->response().set_standing(static_cast<v1::Standing>(*standing));
+                    convert(*account, *call->response().mutable_account());
+                    convert(as_of, *call->response().mutable_as_of());
+                    call->succeed();
+                  });
+}
+
+void list_accounts(const CallPtr<v1::ListAccountsRequest, v1::ListAccountsResponse>& call) {
+  const auto glob = chat::check_glob(call->request().pattern());
+  const auto page_size = check_page_size(call->request().page_size());
+  if (refused_any(*call, glob, page_size)) {
+    return;
+  }
+  read_as_session(call, call->request().stale(),
+                  [call](chat::Reader& reader, const chat::SessionInfo& caller, const node::AsOf& as_of) {
+                    auto& request = call->request();
+                    auto page = reader.accounts(caller.account, request.pattern(),
+                                                {request.page_size(), request.page_token()});
+                    if (refused_any(*call, page)) {
+                      return;
+                    }
+                    auto& response = call->response();
+                    for (const auto& account : page->items) {
+                      convert(account, *response.add_accounts());
+                    }
+                    response.set_next_page_token(std::move(page->next_page_token));
+                    convert(as_of, *response.mutable_as_of());
+                    call->succeed();
+                  });
+}
+
+}  // namespace parley::service

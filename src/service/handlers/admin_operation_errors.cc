@@ -1,0 +1,159 @@
+#include "service/handlers/admin_operation_errors.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <array>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace parley::service {
+namespace {
+
+using base::Code;
+using node::OrderRefusal;
+
+// The node that an admin operation is about.
+struct Ordered {
+  std::uint32_t id = 0;  // Zero if the operation names no node, as in a transfer to the best candidate.
+  std::string address;   // Set only for a node that is being added.
+};
+
+Ordered ordered(const node::ClusterOrder& order) {
+  if (const auto* add = std::get_if<node::AddNode>(&order)) {
+    return {.id = add->id.value(), .address = add->peer_address};
+  }
+  if (const auto* remove = std::get_if<node::RemoveNode>(&order)) {
+    return {.id = remove->id.value(), .address = {}};
+  }
+  if (const auto* replace = std::get_if<node::ReplaceNode>(&order)) {
+    return {.id = replace->id.value(), .address = {}};
+  }
+  const auto* transfer = std::get_if<node::TransferLeadership>(&order);
+  return {.id = transfer == nullptr ? 0 : transfer->to.value(), .address = {}};
+}
+
+// Returns text such as "node 2 is" or "nodes 2, 3 are".
+std::string who_is(const std::vector<base::NodeId>& nodes) {
+  std::vector<std::uint32_t> ids;
+  ids.reserve(nodes.size());
+  for (const base::NodeId id : nodes) {
+    ids.push_back(id.value());
+  }
+  return fmt::format("{} {} {}", ids.size() == 1 ? "node" : "nodes", fmt::join(ids, ", "),
+                     ids.size() == 1 ? "is" : "are");
+}
+
+// Returns a clause that lists the unreachable or lagging nodes, or an empty string if there are none.
+std::string out_of_touch(const std::vector<base::NodeId>& nodes) {
+  return nodes.empty() ? "" : fmt::format(": {} not in touch or behind", who_is(nodes));
+}
+
+struct Words {
+  Code code;
+  std::string_view reason;
+  // A format string. {0} is the target's id, {1} is its address, and {2} is the clause from
+  // describe_unreachable().
+  std::string_view message;
+};
+
+Words words_for_joining(OrderRefusal why) {
+  switch (why) {
+    case OrderRefusal::already_member:
+      return {
+          Code::already_exists, "ALREADY_MEMBER",
+          "Node {0} is a member already. Give a new node another id; if node {0} has lost its data, replace "
+          "it."};
+    case OrderRefusal::address_taken:
+      return {Code::already_exists, "ADDRESS_TAKEN",
+              "Another member is reached at {1}. Name the address of the new node."};
+    case OrderRefusal::too_many_members:
+      return {Code::failed_precondition, "TOO_MANY_MEMBERS",
+              "The cluster has as many nodes as it can have. Remove one first."};
+    case OrderRefusal::wrong_node:
+      return {
+          Code::failed_precondition, "WRONG_NODE",
+          "Who answers at {1} is no new node {0}: it has another id, or data of its own. Start it with --id "
+          "{0} and an empty --data."};
+    default:
+      return {Code::unavailable, "NOT_REACHED",
+              "No new node {0} answers at {1}. Start it there first, with --join and the peer address of a "
+              "member."};
+  }
+}
+
+Words words_for_leaving(OrderRefusal why) {
+  switch (why) {
+    case OrderRefusal::still_alive:
+      return {Code::failed_precondition, "STILL_ALIVE",
+              "Node {0} is alive and has its data. Stop it before it is replaced, or remove it."};
+    case OrderRefusal::only_voter:
+      return {Code::failed_precondition, "ONLY_VOTER",
+              "Node {0} is the only one that votes, and nothing would be left without it. Add another node "
+              "first."};
+    case OrderRefusal::loses_majority:
+      return {Code::failed_precondition, "LOSES_MAJORITY",
+              "Without node {0} the cluster has no majority{2}. Bring back who is missing first."};
+    default:
+      return {Code::failed_precondition, "LOSES_SPARE",
+              "Without node {0} the next failure stops the cluster{2}. Add a node or bring one back first; "
+              "--force removes it all the same."};
+  }
+}
+
+Words words_for_leading(OrderRefusal why) {
+  switch (why) {
+    case OrderRefusal::not_reached:
+      return {Code::unavailable, "NOT_REACHED",
+              "Node {0} is not in touch with the leader. Bring it back first, or choose another."};
+    case OrderRefusal::not_a_voter:
+      return {Code::failed_precondition, "NOT_A_VOTER",
+              "Node {0} does not vote, so it cannot lead. It votes by itself once it has caught up."};
+    case OrderRefusal::behind:
+      return {Code::unavailable, "BEHIND", "Node {0} has not caught up yet. Try again in a moment."};
+    case OrderRefusal::not_fit:
+      return {Code::unavailable, "NOT_FIT",
+              "Node {0} says that it cannot lead; its log tells why. Choose another."};
+    default:
+      return {Code::unavailable, "NOBODY_FIT",
+              "No other node can lead now. The status of the cluster shows who is in touch."};
+  }
+}
+
+Words words_for(const node::ClusterOrder& order, OrderRefusal why) {
+  switch (why) {
+    case OrderRefusal::not_leader:
+      return {Code::unavailable, "NO_LEADER", "This node does not lead. Try again."};
+    case OrderRefusal::not_member:
+      return {Code::not_found, "NOT_A_MEMBER",
+              "Node {0} is no member of this cluster. The status of the cluster shows who is."};
+    case OrderRefusal::change_in_progress:
+      return {Code::unavailable, "CHANGE_IN_PROGRESS",
+              "Another change of the members is under way. Try again in a moment."};
+    case OrderRefusal::cannot_commit:
+      return {Code::unavailable, "NO_MAJORITY",
+              "The leader is not in touch with a majority of the nodes{2}. Bring them back first."};
+    case OrderRefusal::older_release:
+      return {Code::unavailable, "OLDER_RELEASE",
+              "Not every node has said that it knows how{2}. Start it, or upgrade it."};
+    default:
+      break;
+  }
+  if (std::holds_alternative<node::AddNode>(order)) {
+    return words_for_joining(why);
+  }
+  return std::holds_alternative<node::TransferLeadership>(order) ? words_for_leading(why)
+                                                                 : words_for_leaving(why);
+}
+
+}  // namespace
+
+base::Error to_error(const node::ClusterOrder& order, const node::OrderRefused& refused) {
+  const Words words = words_for(order, refused.why);
+  const auto [id, address] = ordered(order);
+  return base::refused(words.code, std::string(words.reason),
+                       fmt::format(fmt::runtime(words.message), id, address, out_of_touch(refused.nodes)));
+}
+
+}  // namespace parley::service

@@ -1,0 +1,12 @@
+// Converts the node's refusal of an admin operation into an API error that tells the operator what to do
+// next. Internal to src/service.
+#pragma once
+
+#include "base/error.h"
+#include "node/api/admin_operation.h"
+
+namespace parley::service {
+
+[[nodiscard]] base::Error to_error(const node::ClusterOrder& order, const node::OrderRefused& refused);
+
+}  // namespace parley::service

@@ -1,0 +1,146 @@
+// The handlers of RoomService, which manage rooms and room memberships.
+#include <set>
+
+#include "chat/model/text_normalization.h"
+#include "service/auth/state_format_gate.h"
+#include "service/encoding/api_conversion.h"
+#include "service/handlers.h"
+#include "service/request_validation.h"
+
+namespace parley::service {
+namespace {
+
+// Validates the request's room id, copies it into `command`, and proposes the command.
+void write_to_room(const auto& call, auto command) {
+  command.room = chat::RoomId(call->request().room_id());
+  if (!refused_any(*call, check_id("room_id", command.room.value()))) {
+    write_formatted(call, std::move(command));
+  }
+}
+
+}  // namespace
+
+void create_room(const CallPtr<v1::CreateRoomRequest, v1::CreateRoomResponse>& call) {
+  const auto& request = call->request();
+  const auto name = chat::check_room_name(request.name());
+  const auto topic = chat::check_line(request.topic(), "topic", base::kMaxLineChars);
+  if (refused_any(*call, name, topic)) {
+    return;
+  }
+  write_formatted(call, request.request_id(),
+                  chat::CreateRoom{{}, {}, *name, *topic, request.by_invitation(), request.hides_past()},
+                  [call](const chat::CommandResult& result) {
+                    call->response().set_room_id(result.position.value());
+                    answer_position(call)(result);
+                  });
+}
+
+void update_room(const CallPtr<v1::UpdateRoomRequest, v1::UpdateRoomResponse>& call) {
+  const auto& request = call->request();
+  const auto name = request.has_name() ? chat::check_room_name(request.name()) : chat::FoldedName();
+  const auto topic = chat::check_line(request.topic(), "topic", base::kMaxLineChars);
+  if (!refused_any(*call, name, topic)) {
+    write_to_room(
+        call, chat::UpdateRoom{.name = given(request.has_name(), *name),
+                               .topic = given(request.has_topic(), *topic),
+                               .by_invitation = given(request.has_by_invitation(), request.by_invitation()),
+                               .archived = given(request.has_archived(), request.archived())});
+  }
+}
+
+void get_room(const CallPtr<v1::GetRoomRequest, v1::GetRoomResponse>& call) {
+  const chat::RoomId id(call->request().room_id());
+  const auto name = id.is_none() ? chat::check_room_name(call->request().name()) : chat::FoldedName();
+  if (refused_any(*call, name,
+                  check_that(id.is_none() || call->request().name().empty(), "name",
+                             "empty where there is a room_id"))) {
+    return;
+  }
+  read_as_session(
+      call, call->request().stale(),
+      [call, id, name](chat::Reader& reader, const chat::SessionInfo& caller, const node::AsOf& as_of) {
+        if (const auto view = reader.room(caller.account, id, name->key); !refused_any(*call, view)) {
+          convert(*view, *call->response().mutable_room());
+          call->succeed(as_of);
+        }
+      });
+}
+
+void list_rooms(const CallPtr<v1::ListRoomsRequest, v1::ListRoomsResponse>& call) {
+  if (refused_any(*call, check_page_size(call->request().page_size()))) {
+    return;
+  }
+  read_as_session(call, call->request().stale(),
+                  [call](chat::Reader& reader, const chat::SessionInfo& caller, const node::AsOf& as_of) {
+                    const auto& request = call->request();
+                    const auto page = reader.rooms(caller.account, request.joined_only(),
+                                                   {request.page_size(), request.page_token()});
+                    if (refused_any(*call, page)) {
+                      return;
+                    }
+                    for (const chat::RoomView& view : page->items) {
+                      convert(view, *call->response().add_rooms());
+                    }
+                    call->response().set_next_page_token(page->next_page_token);
+                    call->succeed(as_of);
+                  });
+}
+
+void join_room(const CallPtr<v1::JoinRoomRequest, v1::JoinRoomResponse>& call) {
+  write_to_room(call, chat::JoinOrLeave{.joins = true});
+}
+
+void leave_room(const CallPtr<v1::LeaveRoomRequest, v1::LeaveRoomResponse>& call) {
+  write_to_room(call, chat::JoinOrLeave{.joins = false});
+}
+
+void change_members(const CallPtr<v1::ChangeMembersRequest, v1::ChangeMembersResponse>& call) {
+  const int change = call->request().change();
+  const std::set<std::uint64_t> ids(call->request().account_ids().begin(),
+                                    call->request().account_ids().end());
+  const bool are_ids = !ids.empty() && ids.size() <= base::kMaxMembersPerChange && !ids.contains(0) &&
+                       std::in_range<std::int64_t>(*ids.rbegin());
+  if (!refused_any(*call,
+                   check_that(change != 0 && v1::MemberChange_IsValid(change), "change",
+                              "MEMBER_CHANGE_ADD, _REMOVE, _MAKE_OWNER or _MAKE_MEMBER"),
+                   check_that(are_ids, "account_ids", "1 to 200 ids of accounts"))) {
+    write_to_room(call,
+                  chat::ChangeMembers{.change = static_cast<chat::MemberChange>(change),
+                                      .accounts = std::vector<chat::AccountId>(ids.begin(), ids.end())});
+  }
+}
+
+void list_members(const CallPtr<v1::ListMembersRequest, v1::ListMembersResponse>& call) {
+  if (refused_any(*call, check_page_size(call->request().page_size()))) {
+    return;
+  }
+  read_as_session(call, call->request().stale(),
+                  [call](chat::Reader& reader, const chat::SessionInfo& caller, const node::AsOf& as_of) {
+                    const auto& request = call->request();
+                    const auto page = reader.members(caller.account, chat::RoomId(request.room_id()),
+                                                     {request.page_size(), request.page_token()});
+                    if (refused_any(*call, page)) {
+                      return;
+                    }
+                    for (const chat::MemberView& member : page->items) {
+                      v1::Member& out = *call->response().add_members();
+                      convert(member.profile, call->node().is_present(member.account),
+                              *out.mutable_profile());
+                      out.set_owner(member.is_owner);
+                    }
+                    call->response().set_next_page_token(page->next_page_token);
+                    call->succeed(as_of);
+                  });
+}
+
+void mark_room_read(const CallPtr<v1::MarkRoomReadRequest, v1::MarkRoomReadResponse>& call) {
+  if (!refused_any(*call, check_id("up_to", call->request().up_to()))) {
+    write_to_room(call, chat::SetSeat{.read_up_to = chat::MessageId(call->request().up_to())});
+  }
+}
+
+void mute_room(const CallPtr<v1::MuteRoomRequest, v1::MuteRoomResponse>& call) {
+  write_to_room(call, chat::SetSeat{.muted = call->request().muted()});
+}
+
+}  // namespace parley::service

@@ -1,0 +1,161 @@
+// The handlers of LogIn, LogOut, ChangePassword, ListSessions and EndSessions.
+#include <memory>
+#include <string>
+#include <utility>
+#include <variant>
+
+#include "base/hex.h"
+#include "base/little_endian.h"
+#include "base/text/trim_and_split.h"
+#include "chat/model/errors.h"
+#include "chat/model/request_validation.h"
+#include "service/auth/login_and_rate_limit.h"
+#include "service/auth/new_password.h"
+#include "service/auth/state_format_gate.h"
+#include "service/encoding/api_conversion.h"
+#include "service/handlers.h"
+#include "service/request_validation.h"
+
+namespace parley::service {
+namespace {
+
+std::string text_of(chat::SessionId id) {
+  std::string bytes;
+  base::append_le(bytes, id.value());
+  return base::to_hex(bytes);
+}
+
+std::optional<chat::SessionId> parse_session_id(std::string_view text) {
+  const auto bytes = base::from_hex(base::trimmed(text));
+  if (!bytes || bytes->size() != sizeof(std::uint64_t)) {
+    return std::nullopt;
+  }
+  return chat::SessionId(base::read_le<std::uint64_t>(*bytes, 0));
+}
+
+void answer_sessions(const CallPtr<v1::ListSessionsRequest, v1::ListSessionsResponse>& call,
+                     chat::Reader& reader, const std::string& name, const node::AsOf& as_of) {
+  const auto account = reader.account(name);
+  const auto sessions = reader.sessions(account ? account->id : chat::AccountId());
+  if (refused_any(*call, account, sessions)) {
+    return;
+  }
+  const auto own = session_of(call->node(), call->authorization());
+  for (const chat::SessionView& session : *sessions) {
+    v1::Session& out = *call->response().add_sessions();
+    out.set_id(text_of(session.id));
+    out.set_device(session.device);
+    out.set_address(session.address);
+    set_time(*out.mutable_created_at(), session.created_at_unix_ms);
+    set_time(*out.mutable_used_at(), session.renewed_at_unix_ms);
+    out.set_current(own && chat::id_of(*own) == session.id);
+  }
+  call->succeed(as_of);
+}
+
+}  // namespace
+
+void log_in(const CallPtr<v1::LogInRequest, v1::LogInResponse>& call) {
+  auto name = chat::check_name(call->request().name());
+  const auto password = chat::check_password(call->request().password());
+  if (refused_any(*call, name, password)) {
+    return;
+  }
+  auto find = [name = *name](chat::Reader& reader) { return reader.credentials(std::string_view(name)); };
+  open_session(call, chat::key_of_name(*name), std::move(find), call->request().password(),
+               chat::wrong_name_or_password(), [call](const OpenedSession& session) {
+                 auto& response = call->response();
+                 const auto& result = session.result;
+                 convert(chat::Account{result.account, result.account_name, result.created_at_unix_ms},
+                         *response.mutable_account());
+                 response.set_token(session.token);
+                 set_time(*response.mutable_expires_at(), result.session_expires_at_unix_ms);
+                 response.set_position(result.position.value());
+                 call->succeed();
+               });
+}
+
+void log_out(const CallPtr<v1::LogOutRequest, v1::LogOutResponse>& call) {
+  const auto request_id = request_id_of(*call, call->request().request_id());
+  if (refused_any(*call, request_id)) {
+    return;
+  }
+  write_as_session(
+      call,
+      [call, id = *request_id](const chat::Authority& authority) {
+        return sealed(chat::LogOut{{.id = id}, authority, origin_if_understood(*call)});
+      },
+      answer_position(call));
+}
+
+void change_password(const CallPtr<v1::ChangePasswordRequest, v1::ChangePasswordResponse>& call) {
+  const auto password = chat::check_password(call->request().password());
+  const auto new_password = check_new_password(call->request().new_password(), "new_password");
+  const auto request_id = request_id_of(*call, call->request().request_id());
+  if (refused_any(*call, password, new_password, request_id)) {
+    return;
+  }
+  PasswordWrite write;
+  write.password = call->request().password();
+  write.make = [id = *request_id](const chat::Authority& authority, chat::PasswordVersion checked,
+                                  const auto& origin) {
+    return sealed(chat::ChangePassword{{.id = id}, authority, checked, {}, origin});
+  };
+  write.prepare = [call](chat::Command command, std::move_only_function<void(chat::Command)> then) {
+    hash_password(call, call->request().new_password(),
+                  [command = std::move(command), then = std::move(then)](std::string hash) mutable {
+                    // The content digest excludes passwords, so it remains valid after this change.
+                    std::get<chat::ChangePassword>(command).new_password_hash = std::move(hash);
+                    then(std::move(command));
+                  });
+  };
+  write.answer = answer_position(call);
+  write_with_password(call, std::move(write));
+}
+
+void list_sessions(const CallPtr<v1::ListSessionsRequest, v1::ListSessionsResponse>& call) {
+  const std::string& typed = call->request().name();
+  const auto name = typed.empty() && !call->is_operator() ? typed : chat::check_name(typed);
+  if (refused_any(*call, name)) {
+    return;
+  }
+  if (call->is_operator()) {
+    read_as_admin(call, [call, name](chat::Reader& reader, const node::AsOf& as_of) {
+      answer_sessions(call, reader, *name, as_of);
+    });
+    return;
+  }
+  read_as_session(
+      call, false,
+      [call, name](chat::Reader& reader, const chat::SessionInfo& caller, const node::AsOf& as_of) {
+        const std::string& whose = name->empty() ? caller.account_name : *name;
+        if (whose == caller.account_name || !refused_any(*call, check_admin(reader, caller.account))) {
+          answer_sessions(call, reader, whose, as_of);
+        }
+      });
+}
+
+void end_sessions(const CallPtr<v1::EndSessionsRequest, v1::EndSessionsResponse>& call) {
+  const auto& request = call->request();
+  const bool is_own = request.name().empty() && request.account_id() == 0 && !call->is_operator();
+  const auto whom = is_own ? chat::Whom() : check_whom(request.name(), request.account_id());
+  const auto session = parse_session_id(request.session_id());
+  const auto request_id = request_id_of(*call, request.request_id());
+  if (refused_any(*call, whom,
+                  check_that(session || request.session_id().empty(), "session_id", "16 hexadecimal digits"),
+                  request_id)) {
+    return;
+  }
+  write_as_admin(
+      call,
+      [=](const auto& authority) {
+        return sealed(chat::EndSessions{{.id = *request_id},
+                                        authority,
+                                        call->origin(),
+                                        is_own ? std::nullopt : std::optional(*whom),
+                                        session});
+      },
+      answer_position(call));
+}
+
+}  // namespace parley::service

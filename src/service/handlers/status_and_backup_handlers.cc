@@ -1,0 +1,140 @@
+// The handlers of GetStatus, WatchStatus and Backup. Any logged-in account and the operator may read the
+// status. Only the operator may take a backup.
+#include <chrono>
+#include <memory>
+#include <string>
+#include <utility>
+
+#include "service/auth/authorization.h"
+#include "service/encoding/api_conversion.h"
+#include "service/handlers.h"
+
+namespace parley::service {
+namespace {
+
+constexpr std::uint32_t kDefaultStatusInterval_ms = 1'000;
+constexpr std::uint32_t kMinStatusInterval_ms = 100;
+constexpr std::uint32_t kMaxStatusInterval_ms = 60'000;
+
+void fill_status(const Service::State& service, v1::GetStatusResponse& out) {
+  convert(service.node.status(), out);
+  out.set_version(service.options.version);
+}
+
+class BackupStream final : public node::BackupSink {
+ public:
+  explicit BackupStream(std::shared_ptr<Stream> stream) : stream_(std::move(stream)) {}
+  [[nodiscard]] bool is_behind() override { return stream_->waiting_messages() >= kWaitingPieces; }
+  [[nodiscard]] bool on_piece(std::string bytes, base::Position position, bool is_stale) override {
+    v1::BackupResponse response;
+    response.set_position(position.value());
+    response.set_data(std::move(bytes));
+    response.set_stale(is_stale);
+    return stream_->send(response.SerializeAsString());
+  }
+  void on_end(const base::Result<void>& end) override {
+    stream_->finish(end ? base::Error{.code = base::Code::ok} : end.error());
+  }
+
+ private:
+  static constexpr std::size_t kWaitingPieces = 4;
+  std::shared_ptr<Stream> stream_;
+};
+
+// Ends a status stream when its session ends. It subscribes like a watch, but discards all events.
+class SessionGuard : public node::WatchSink {
+ public:
+  SessionGuard(std::weak_ptr<Stream> stream, const chat::SessionHash& session)
+      : stream_(std::move(stream)), session_(session) {}
+  [[nodiscard]] bool on_event(const chat::SharedEvent&) override { return true; }
+  [[nodiscard]] bool on_heartbeat(base::Position, const node::AsOf&, bool) override {
+    if (const auto stream = stream_.lock()) {
+      stream->service().use->used(session_);
+    }
+    return true;
+  }
+  [[nodiscard]] bool on_resync(base::Position) override { return true; }
+  void on_end(const base::Error& why) override {
+    if (const auto stream = stream_.lock()) {
+      stream->finish(why);
+    }
+  }
+
+ private:
+  std::weak_ptr<Stream> stream_;
+  const chat::SessionHash session_;
+};
+
+bool send_status(Stream& stream) {
+  v1::WatchStatusResponse response;
+  fill_status(stream.service(), *response.mutable_status());
+  return stream.send(response.SerializeAsString());
+}
+
+void begin_status(const std::shared_ptr<Stream>& stream, std::uint32_t interval_ms) {
+  if (!send_status(*stream)) {
+    return;
+  }
+  stream->service().ticker.add(std::chrono::milliseconds(interval_ms), [weak = std::weak_ptr(stream)] {
+    const auto living = weak.lock();
+    return living && send_status(*living);
+  });
+}
+
+}  // namespace
+
+void get_status(const CallPtr<v1::GetStatusRequest, v1::GetStatusResponse>& call) {
+  if (call->is_operator()) {
+    fill_status(call->service(), call->response());
+    call->succeed();
+    return;
+  }
+  read_as_session(call, true, [call](chat::Reader&, const chat::SessionInfo&, const node::AsOf&) {
+    fill_status(call->service(), call->response());
+    call->succeed();
+  });
+}
+
+void watch_status(const std::shared_ptr<Stream>& stream, const v1::WatchStatusRequest& request) {
+  const std::uint32_t interval_ms =
+      request.interval_ms() == 0 ? kDefaultStatusInterval_ms : request.interval_ms();
+  if (interval_ms < kMinStatusInterval_ms || interval_ms > kMaxStatusInterval_ms) {
+    const std::string limit = std::to_string(kMinStatusInterval_ms) + " to " +
+                              std::to_string(kMaxStatusInterval_ms) + " ms, 0 for " +
+                              std::to_string(kDefaultStatusInterval_ms);
+    auto error = base::refused(base::Code::invalid_argument, "INVALID_INTERVAL",
+                               "interval_ms must be " + limit + ", not " + std::to_string(interval_ms));
+    error.field = "interval_ms";
+    error.limit = limit;
+    stream->finish(error);
+    return;
+  }
+  if (stream->is_operator()) {
+    begin_status(stream, interval_ms);
+    return;
+  }
+  const auto session = session_of(stream->service().node, stream->authorization());
+  if (!session) {
+    stream->finish(session.error());
+    return;
+  }
+  with_session(
+      stream->service(), *session, stream->deadline(), true,
+      [stream, interval_ms, session = *session](chat::Reader&, const chat::SessionInfo& caller,
+                                                const node::AsOf&) {
+        stream->keep(stream->service().node.watch({.account = caller.account, .session = session},
+                                                  std::make_shared<SessionGuard>(stream, session)));
+        begin_status(stream, interval_ms);
+      },
+      [stream](const base::Error& error) { stream->finish(error); });
+}
+
+void backup(const std::shared_ptr<Stream>& stream, const v1::BackupRequest&) {
+  if (stream->is_operator()) {
+    stream->service().node.back_up(std::make_shared<BackupStream>(stream));
+  } else {
+    stream->finish(admin_only("Backup"));
+  }
+}
+
+}  // namespace parley::service

@@ -1,0 +1,104 @@
+// The handler of Watch, which streams an account's events to the client as the node applies them.
+#include <memory>
+#include <utility>
+#include <variant>
+
+#include "service/auth/authorization.h"
+#include "service/encoding/api_conversion.h"
+#include "service/handlers.h"
+#include "service/request_validation.h"
+
+namespace parley::service {
+namespace {
+
+// Returns true for the kinds of event that existed before rooms were added. Clients from that time expect no
+// others, so a watch receives only these unless it sets all_events.
+bool is_of_first_kinds(const chat::Event& event) {
+  return (std::holds_alternative<chat::MessageSent>(event.what) && !event.room) ||
+         std::holds_alternative<chat::MessagesRead>(event.what) ||
+         std::holds_alternative<chat::MessagesDeleted>(event.what) ||
+         std::holds_alternative<chat::AccountGone>(event.what);
+}
+
+// Passes a subscription's events to the stream. The stream owns the subscription, which owns this object, so
+// the pointer back to the stream is weak.
+class WatchFeed : public node::WatchSink {
+ public:
+  WatchFeed(std::weak_ptr<Stream> stream, chat::AccountId account, const chat::SessionHash& session,
+            bool wants_all)
+      : stream_(std::move(stream)), account_(account), session_(session), wants_all_(wants_all) {}
+
+  [[nodiscard]] bool on_event(const chat::SharedEvent& event) override {
+    if (std::holds_alternative<chat::SessionsEnded>(event->what) ||
+        !(wants_all_ || is_of_first_kinds(*event))) {
+      return true;
+    }
+    const auto stream = stream_.lock();
+    return stream && stream->send(stream->service().event_views.serialize(event, account_));
+  }
+
+  [[nodiscard]] bool on_heartbeat(base::Position position, const node::AsOf& as_of, bool writable) override {
+    v1::WatchResponse response;
+    response.set_position(position.value());
+    convert(as_of, *response.mutable_heartbeat()->mutable_as_of());
+    response.mutable_heartbeat()->set_writable(writable);
+    if (const auto stream = stream_.lock()) {
+      stream->service().use->used(session_);
+    }
+    return send(response);
+  }
+
+  [[nodiscard]] bool on_resync(base::Position oldest_position) override {
+    v1::WatchResponse response;
+    response.mutable_resync()->set_oldest_position(oldest_position.value());
+    return send(response);
+  }
+
+  void on_end(const base::Error& why) override {
+    if (const auto stream = stream_.lock()) {
+      stream->finish(why);
+    }
+  }
+
+ private:
+  bool send(const v1::WatchResponse& response) {
+    const auto stream = stream_.lock();
+    return stream && stream->send(response.SerializeAsString());
+  }
+
+  std::weak_ptr<Stream> stream_;
+  const chat::AccountId account_;
+  const chat::SessionHash session_;
+  const bool wants_all_;
+};
+
+}  // namespace
+
+void watch(const std::shared_ptr<Stream>& stream, const v1::WatchRequest& request) {
+  const auto session = session_of(stream->service().node, stream->authorization());
+  if (!session) {
+    stream->finish(session.error());
+    return;
+  }
+  node::WatchStart start{.session = *session, .cluster_id = request.cluster_id()};
+  if (const auto good = check_id("after_position", request.after_position()); !good) {
+    stream->finish(good.error());
+    return;
+  }
+  if (request.has_after_position()) {
+    start.after = base::Position(request.after_position());
+  }
+  // Check the session with a stale read, so that a watch also works on a node that is cut off from the
+  // majority.
+  with_session(
+      stream->service(), *session, stream->deadline(), true,
+      [stream, wants_all = request.all_events(), start = std::move(start)](
+          chat::Reader&, const chat::SessionInfo& caller, const node::AsOf&) mutable {
+        start.account = caller.account;
+        stream->keep(stream->service().node.watch(
+            start, std::make_shared<WatchFeed>(stream, caller.account, start.session, wants_all)));
+      },
+      [stream](const base::Error& error) { stream->finish(error); });
+}
+
+}  // namespace parley::service

@@ -1,0 +1,49 @@
+// BarrierReads batches the linearizable reads that the service makes for callers who are not authenticated
+// yet, such as the check before an unknown token is refused (docs/api.md, "Tokens"). Only one such read is in
+// flight per node, however many callers there are. Callers that arrive meanwhile share the next read, which
+// starts after their arrival and is therefore linearizable for them too.
+//
+// Thread-safe. The read in flight keeps this object alive. Internal to src/service.
+#pragma once
+
+#include <chrono>
+#include <cstddef>
+#include <functional>
+#include <memory>
+#include <mutex>
+#include <utility>
+#include <vector>
+
+#include "node/api/chat_node.h"
+
+namespace parley::service {
+
+class BarrierReads : public std::enable_shared_from_this<BarrierReads> {
+ public:
+  using Clock = std::function<node::Deadline()>;
+
+  explicit BarrierReads(node::ChatNode& node, Clock clock = std::chrono::steady_clock::now)
+      : node_(node), clock_(std::move(clock)) {}
+
+  // Behaves like a linearizable ChatNode::read(). Fails with RESOURCE_EXHAUSTED if too many reads are
+  // waiting. An expired deadline is noticed only when the current batch ends, which can be up to a second
+  // late.
+  void read(node::Deadline deadline, node::ReadCallback done);
+
+ private:
+  struct Waiting {
+    node::Deadline deadline;
+    node::ReadCallback done;
+  };
+  void begin(std::vector<Waiting> batch);
+  void finish(std::vector<Waiting> batch, base::Result<chat::Reader*> reader, const node::AsOf& as_of);
+  void go_on(std::vector<Waiting> again, node::Deadline now);
+
+  node::ChatNode& node_;
+  const Clock clock_;
+  std::mutex mutex_;
+  std::vector<Waiting> waiting_;
+  bool in_flight_ = false;
+};
+
+}  // namespace parley::service

@@ -1,0 +1,105 @@
+// Helpers that all handlers use to validate request fields and to build commands. Internal to src/service.
+#pragma once
+
+#include <cstdint>
+#include <limits>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <variant>
+
+#include "base/error.h"
+#include "base/limits.h"
+#include "chat/commands/command.h"
+#include "chat/commands/request_digest.h"
+#include "chat/model/request_validation.h"
+#include "service/call.h"
+
+namespace parley::service {
+
+// Returns the error of the first result that has one, or nullopt if all succeeded.
+[[nodiscard]] std::optional<base::Error> first_error(const auto&... results) {
+  std::optional<base::Error> error;
+  const auto look = [&error](const auto& result) {
+    if (!error && !result) {
+      error = result.error();
+    }
+  };
+  (look(results), ...);
+  return error;
+}
+
+// If any of `results` is an error, fails the call with the first error and returns true.
+[[nodiscard]] bool refused_any(CallBase& call, const auto&... results) {
+  if ((results.has_value() && ...)) {
+    return false;
+  }
+  call.fail(*first_error(results...));
+  return true;
+}
+
+// Converts an optional protobuf field, given as its has_...() flag and its value, to std::optional.
+template <class T>
+[[nodiscard]] std::optional<T> given(bool is_there, T value) {
+  return is_there ? std::optional(std::move(value)) : std::nullopt;
+}
+
+// Returns `command` with its content digest set. The digest detects a request id that is reused for other
+// content.
+template <class Command>
+[[nodiscard]] chat::Command sealed(Command command) {
+  chat::Command result(std::move(command));
+  std::get<Command>(result).request.content_digest = chat::content_digest(result);
+  return result;
+}
+
+// Rejects an id above 2^63 - 1. Ids are log positions, which never get that large. Zero passes this check, so
+// the caller must decide whether zero is valid.
+[[nodiscard]] inline base::Result<void> check_id(std::string_view field, std::uint64_t id) {
+  if (id <= static_cast<std::uint64_t>(std::numeric_limits<std::int64_t>::max())) {
+    return {};
+  }
+  auto error = base::refused(base::Code::invalid_argument, "INVALID_ID",
+                             std::string(field) + " must be at most 2^63 - 1, not " + std::to_string(id));
+  error.field = field;
+  error.limit = "0 to 2^63 - 1";
+  return std::unexpected(std::move(error));
+}
+
+// Validates a reference to an account, which consists of its name and optionally its id.
+[[nodiscard]] inline base::Result<chat::Whom> check_whom(const std::string& name, std::uint64_t account_id) {
+  auto folded = chat::check_name(name);
+  if (const auto id = check_id("account_id", account_id); !folded || !id) {
+    return std::unexpected(folded ? id.error() : folded.error());
+  }
+  return chat::Whom{*std::move(folded), chat::AccountId(account_id)};
+}
+
+// Returns an INVALID_VALUE error with the message "<field> must be <allowed>", unless `is_valid` is true.
+[[nodiscard]] inline base::Result<void> check_that(bool holds, const std::string& field,
+                                                   std::string_view allowed) {
+  if (holds) {
+    return {};
+  }
+  auto error = base::refused(base::Code::invalid_argument, "INVALID_VALUE",
+                             field + " must be " + std::string(allowed));
+  error.field = field;
+  error.limit = allowed;
+  return std::unexpected(std::move(error));
+}
+
+// Rejects a page size that is out of range. The queries in src/chat would silently reduce it to the maximum.
+[[nodiscard]] inline base::Result<void> check_page_size(std::int32_t page_size) {
+  if (page_size >= 0 && page_size <= base::kMaxPageSize) {
+    return {};
+  }
+  auto error =
+      base::refused(base::Code::invalid_argument, "INVALID_PAGE_SIZE",
+                    "page_size must be 1 to " + std::to_string(base::kMaxPageSize) + ", or 0 for " +
+                        std::to_string(base::kDefaultPageSize) + ", not " + std::to_string(page_size));
+  error.field = "page_size";
+  error.limit = "1 to " + std::to_string(base::kMaxPageSize);
+  return std::unexpected(std::move(error));
+}
+
+}  // namespace parley::service

@@ -1,0 +1,55 @@
+// SessionRenewer keeps sessions from expiring while they are in use. Reads, writes and the heartbeats of open
+// streams all report their session here. At most once per check interval, the renewer looks the session up,
+// and proposes a renewal if the session was opened or last renewed more than a day ago.
+//
+// Only a few checks run at once. The heartbeats of all streams on a node fire together, and their renewals
+// would otherwise crowd out users' writes. No caller waits for a renewal. If one is skipped or fails, a later
+// use of the session makes up for it.
+//
+// Thread-safe. Checks in progress keep this object alive. Internal to src/service.
+#pragma once
+
+#include <atomic>
+#include <chrono>
+#include <cstddef>
+#include <memory>
+#include <mutex>
+#include <optional>
+#include <unordered_map>
+
+#include "node/api/chat_node.h"
+#include "node/requests/pending_requests.h"
+#include "service/sessions/session_cache.h"
+
+namespace parley::service {
+
+class SessionUse : public std::enable_shared_from_this<SessionUse> {
+ public:
+  using Clock = std::chrono::steady_clock;
+
+  SessionUse(node::ChatNode& node, std::chrono::milliseconds look_every, std::size_t max_sessions)
+      : node_(node), look_every_(look_every), max_sessions_(max_sessions) {}
+
+  void used(const chat::SessionHash& session);
+  // Like the overload above, for a caller that has already read the session's `info`.
+  void used(const chat::SessionHash& session, const chat::SessionInfo& info);
+
+ private:
+  static constexpr std::size_t kLooksAtOnce = 16;  // A check counts until its renewal has completed.
+
+  // Returns a permit if the session is due for a check and a permit is free. This succeeds at most once per
+  // check interval for each session, so a session never has two renewals in progress.
+  [[nodiscard]] std::optional<node::Place> begin_look(const chat::SessionHash& session);
+  [[nodiscard]] bool is_time_to_look(const chat::SessionHash& session);
+  void renew(const chat::SessionHash& session, const chat::SessionInfo& info, node::Place place);
+
+  node::ChatNode& node_;
+  const std::chrono::milliseconds look_every_;
+  const std::size_t max_sessions_;
+  std::atomic<bool> was_any_renewed_ = false;
+  const std::shared_ptr<node::Places> looks_ = std::make_shared<node::Places>(kLooksAtOnce);
+  std::mutex mutex_;
+  std::unordered_map<chat::SessionHash, Clock::time_point, SessionHashing> next_looks_;  // Guarded by mutex_.
+};
+
+}  // namespace parley::service

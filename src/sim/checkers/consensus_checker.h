@@ -1,0 +1,55 @@
+// ConsensusChecker inspects each node's Raft core after every loop iteration. It checks
+// raft/diagnostics/invariants.h, and Raft's safety properties across all nodes: a term has one leader, a
+// leader has all committed entries, a committed entry is on a majority of the disks (see LogChecker), and the
+// membership changes one step at a time. It reports violations to the HistoryChecker. Not thread-safe.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+
+#include "raft/core.h"
+#include "sim/checkers/history_checker.h"
+#include "sim/checkers/log_checker.h"
+
+namespace parley::sim {
+
+class CoreWatch {
+ public:
+  // If `compares_iterations` is true, each core is also compared with a copy from its previous iteration.
+  CoreWatch(History& history, Ledger& ledger, bool compares_turns)
+      : history_(history), ledger_(ledger), compares_turns_(compares_turns) {}
+
+  // Runs all checks. `core` must stay alive until on_process_ended().
+  void turned(const raft::Member& member, const raft::Core& core);
+  void ended(const raft::Member& member) { seen_.erase(member); }
+
+  [[nodiscard]] std::uint64_t elections() const { return leaders_.size(); }
+
+ private:
+  // One process's core as of the end of its previous iteration. Only `core` points to the current state.
+  struct Seen {
+    const raft::Core* core = nullptr;
+    raft::Role role = raft::Role::follower;
+    raft::Term term;
+    raft::Configuration configuration;
+    std::optional<raft::Core> before;
+  };
+
+  void check_invariants(const raft::Member& member, Seen& seen);
+  void check_leader(const raft::Member& member, const Seen& seen);
+  void check_members(const raft::Member& member, const Seen& seen);
+  void check_commit(const raft::Member& member, const Seen& seen);
+  // Checks that the current leaders of terms after `committed_in` have the entry that was just committed.
+  void check_later_leaders(raft::Index index, raft::Term term, raft::Term committed_in);
+  void check_has(const raft::Member& leader, const raft::Core& core, raft::Index index, raft::Term term);
+
+  History& history_;
+  Ledger& ledger_;
+  const bool compares_turns_;
+  std::map<raft::Member, Seen> seen_;
+  std::map<raft::Term, raft::Member> leaders_;
+};
+
+}  // namespace parley::sim

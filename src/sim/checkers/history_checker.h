@@ -1,0 +1,76 @@
+// HistoryChecker checks, while a simulation runs, that the clients' operations are linearizable, and that all
+// nodes apply the same entries, publish the same events and reach the same states. It also keeps the run's
+// first violation, including those that other checkers report. Not thread-safe.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "chat/model/event.h"
+#include "chat/state_machine.h"
+#include "raft/types.h"
+#include "sim/environment/trace.h"
+
+namespace parley::sim {
+
+using Counts = std::map<std::string, std::uint64_t, std::less<>>;
+
+class History {
+ public:
+  explicit History(const Story& story) : story_(story) {}
+
+  // Checks that `node` applies the same entry at this index as all other nodes.
+  void applies(base::NodeId node, const raft::Entry& entry);
+  // Checks that `node` publishes the same events for each position as all other nodes.
+  void publishes(base::NodeId node, const std::vector<chat::SharedEvent>& events);
+
+  // Checks that `node` has committed the same state at position `applied` as all other nodes.
+  void commits(base::NodeId node, base::Position applied, const chat::StateHash& hash);
+  // Returns how often on_state_committed() had an earlier hash to compare with.
+  [[nodiscard]] std::uint64_t states_compared() const { return states_compared_; }
+
+  // Returns the highest position that any client has seen in a response. A client notes this value when it
+  // begins an operation, and later passes it back as `observed_at_start`. To be linearizable, a write must
+  // take effect after that position, and a read must include it.
+  [[nodiscard]] base::Position begins() const { return answered_; }
+  void sent(base::Position begun, const std::string& body, base::Position position);
+  void has_read(base::Position begun, base::Position applied);
+  [[nodiscard]] const std::map<std::string, base::Position>& acknowledged() const { return acknowledged_; }
+
+  // Counts a notable event, so that tests can verify their coverage. For example, a run without a snapshot
+  // proves nothing about snapshots.
+  void meets(std::string_view event) { ++met_[std::string(event)]; }
+  [[nodiscard]] const Counts& met() const { return met_; }
+
+  // Only the first violation of a run is kept.
+  void report(std::string what);
+  [[nodiscard]] const std::optional<std::string>& violation() const { return violation_; }
+  // Returns a hash over which node applied which entry, in order. Tests use it to verify that runs are
+  // deterministic.
+  [[nodiscard]] std::uint64_t hash() const { return hash_; }
+
+ private:
+  struct Applied {
+    raft::Term term;
+    std::uint64_t content = 0;
+  };
+
+  const Story& story_;
+  std::optional<std::string> violation_;
+  std::map<raft::Index, Applied> entries_;
+  std::map<base::Position, std::vector<chat::SharedEvent>> events_;
+  std::map<base::Position, chat::StateHash> states_;
+  std::uint64_t states_compared_ = 0;
+  std::map<std::string, base::Position> acknowledged_;  // Acknowledged messages, keyed by body.
+  std::map<base::Position, std::string> taken_;         // The same messages, keyed by position.
+  base::Position answered_;
+  Counts met_;
+  std::uint64_t hash_ = 0;
+};
+
+}  // namespace parley::sim

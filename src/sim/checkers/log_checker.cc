@@ -1,0 +1,277 @@
+#include "sim/checkers/log_checker.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <optional>
+#include <variant>
+
+#include "base/crc32c.h"
+#include "base/ensure.h"
+#include "raft/codec.h"
+
+namespace parley::sim {
+namespace {
+
+std::uint64_t key(raft::Index index, raft::Term term) {
+  base::ensure(index.value() < (1ULL << 32U) && term.value() < (1ULL << 32U), "a run is short");
+  return (index.value() << 32U) | term.value();
+}
+
+}  // namespace
+
+raft::Term Ledger::Disk::term_at(raft::Index index) const {
+  if (index == base) {
+    return base_term;
+  }
+  return index < base || index > last() ? raft::Term() : terms[index.value() - base.value() - 1];
+}
+
+void Ledger::Disk::store(const raft::StorageBatch& batch) {
+  if (batch.hard_state) {
+    hard_state = *batch.hard_state;
+  }
+  if (batch.installed && batch.installed->index > base) {
+    const raft::CompactionPoint& point = *batch.installed;
+    if (term_at(point.index) == point.term) {
+      terms.erase(terms.begin(),
+                  terms.begin() + static_cast<std::ptrdiff_t>(point.index.value() - base.value()));
+    } else {
+      terms.clear();
+    }
+    base = point.index;
+    base_term = point.term;
+  }
+  if (!batch.entries.empty()) {
+    terms.resize(batch.entries.front().index.value() - base.value() - 1);
+    std::ranges::transform(batch.entries, std::back_inserter(terms), &raft::Entry::term);
+  }
+}
+
+// Ignores entries that either of the two logs has compacted.
+bool Ledger::Disk::is(const Disk& found) const {
+  if (hard_state != found.hard_state || last() != found.last()) {
+    return false;
+  }
+  for (raft::Index index = std::max(base, found.base).next(); index <= last(); index = index.next()) {
+    if (term_at(index) != found.term_at(index)) {
+      return false;
+    }
+  }
+  return true;
+}
+
+void Ledger::opened(const raft::Member& member, const raft::RecoveredLog& found, raft::Index applied) {
+  Disk disk{.hard_state = found.hard_state,
+            .base = found.compaction.index,
+            .base_term = found.compaction.term,
+            .applied = applied};
+  for (std::size_t run = 0; run < found.terms.size(); ++run) {
+    const raft::Index end = run + 1 < found.terms.size() ? found.terms[run + 1].first : found.last.next();
+    disk.terms.insert(disk.terms.end(), end.value() - found.terms[run].first.value(), found.terms[run].term);
+  }
+  const auto before = newest_.find(member.id);
+  if (before != newest_.end()) {
+    Disk expected = disks_[before->second];
+    bool is_expected = expected.is(disk);
+    for (const raft::StorageBatch& batch : cut_short_[before->second]) {
+      expected.store(batch);
+      is_expected = is_expected || expected.is(disk);
+    }
+    if (!is_expected) {
+      const Disk& stored = disks_[before->second];
+      history_.report(
+          fmt::format("node {} had stored {} entries and term {}, and restarts with {} and term {}",
+                      member.id.value(), stored.last().value(), stored.hard_state.term.value(),
+                      disk.last().value(), disk.hard_state.term.value()));
+    }
+  }
+  newest_.insert_or_assign(member.id, member);
+  cut_short_.erase(member);
+  disks_.insert_or_assign(member, std::move(disk));
+}
+
+void Ledger::cut_short(const raft::Member& member, std::span<const raft::StorageBatch> batches) {
+  cut_short_.insert_or_assign(member, std::vector(batches.begin(), batches.end()));
+}
+
+void Ledger::stored(const raft::Member& member, std::span<const raft::StorageBatch> batches) {
+  Disk& disk = disks_.at(member);
+  for (const raft::StorageBatch& batch : batches) {
+    if (batch.hard_state && (batch.hard_state->term < disk.hard_state.term)) {
+      history_.report(fmt::format("node {} goes back from term {} to {}", member.id.value(),
+                                  disk.hard_state.term.value(), batch.hard_state->term.value()));
+    }
+    check_entries(member, disk, batch);
+    disk.store(batch);
+  }
+}
+
+void Ledger::is_to_store(const raft::StorageBatch& batch) {
+  for (const raft::Entry& entry : batch.entries) {
+    if (const auto brought = raft::configuration_of(entry); brought && *brought) {
+      brought_.insert_or_assign({entry.index, entry.term}, **brought);
+    }
+  }
+}
+
+std::vector<raft::Configuration> Ledger::deciding() const {
+  std::vector<raft::Configuration> all;
+  for (const auto& [place, configuration] : brought_) {
+    if (place.first > committed()) {
+      all.push_back(configuration);
+    } else if (committed_term_at(place.first) == place.second) {
+      all = {configuration};
+    }
+  }
+  return all;
+}
+
+std::optional<Ledger::Place> Ledger::newest_committed_before(raft::Term term) const {
+  raft::Index index = committed();
+  while (!index.is_none() && committed_[index.value() - 1].committed_in >= term) {
+    index = raft::Index(index.value() - 1);
+  }
+  return index.is_none() ? std::nullopt : std::optional(Place{index, committed_term_at(index)});
+}
+
+bool Ledger::is_on_majority(const raft::Configuration& configuration, raft::Index index,
+                            raft::Term term) const {
+  const auto is_on = [&](const auto& disk) {
+    return disk.second.base > index || disk.second.term_at(index) == term;
+  };
+  // Lost disks count too, because a valid acknowledgement may still be in flight when its sender's disk is
+  // wiped or restored.
+  const auto has_it = [&](const raft::Member& voter) {
+    const auto disk = disks_.find(voter);
+    const auto [first, end] = put_back_.equal_range(voter);
+    return (disk != disks_.end() && is_on(*disk)) || std::any_of(first, end, is_on);
+  };
+  const auto most = [&](const std::vector<raft::Member>& voters) {
+    return 2 * static_cast<std::size_t>(std::ranges::count_if(voters, has_it)) > voters.size();
+  };
+  return most(configuration.voters) &&
+         (configuration.outgoing_voters.empty() || most(configuration.outgoing_voters));
+}
+
+bool Ledger::is_lost(const raft::Member& member) const {
+  const auto newest = newest_.find(member.id);
+  return newest == newest_.end() || newest->second != member || put_back_.contains(member);
+}
+
+bool Ledger::has_all_committed(const raft::Member& member) const {
+  const auto disk = disks_.find(member);
+  if (is_lost(member) || disk == disks_.end() || committed_.empty()) {
+    return false;
+  }
+  return disk->second.base > committed() || disk->second.term_at(committed()) == committed_.back().term;
+}
+
+// Log matching by induction: if every (index, term) has one content and one predecessor, then two logs that
+// share an (index, term) share everything before it.
+void Ledger::check_entries(const raft::Member& member, const Disk& disk, const raft::StorageBatch& batch) {
+  if (batch.entries.empty()) {
+    return;
+  }
+  raft::Term previous = disk.term_at(raft::Index(batch.entries.front().index.value() - 1));
+  if (batch.installed && batch.installed->index.next() == batch.entries.front().index) {
+    previous = batch.installed->term;
+  }
+  for (const raft::Entry& entry : batch.entries) {
+    const Content content{base::crc32c(entry.data.view()), previous};
+    const auto [known, is_new] = contents_.try_emplace(key(entry.index, entry.term), content);
+    if (known->second.hash != content.hash || known->second.previous_term != content.previous_term) {
+      history_.report(fmt::format("node {} stores entry {} of term {}, which is another one elsewhere",
+                                  member.id.value(), entry.index.value(), entry.term.value()));
+    }
+    const raft::Term committed = committed_term_at(entry.index);
+    if (entry.index <= this->committed() && committed != entry.term &&
+        disk.term_at(entry.index) == committed) {
+      history_.report(
+          fmt::format("node {} overrides the committed entry {}", member.id.value(), entry.index.value()));
+    }
+    previous = entry.term;
+  }
+}
+
+void Ledger::says(const raft::Message& message) {
+  const auto found = disks_.find(message.from);
+  if (found == disks_.end()) {
+    return;
+  }
+  const Disk& disk = found->second;
+  if (std::holds_alternative<raft::VoteRequest>(message.body) ||
+      std::holds_alternative<raft::VoteResponse>(message.body)) {
+    check_vote(message, disk);
+  } else if (const auto* append = std::get_if<raft::AppendResponse>(&message.body);
+             append != nullptr && !append->rejected) {
+    const raft::Term term = disk.hard_state.term;
+    if (term < message.term || (term == message.term && disk.last() < append->match_index)) {
+      history_.report(fmt::format("node {} acknowledges entry {} in term {}, and its disk has {} in term {}",
+                                  message.from.id.value(), append->match_index.value(), message.term.value(),
+                                  disk.last().value(), term.value()));
+    }
+  } else if (const auto* request = std::get_if<raft::AppendRequest>(&message.body)) {
+    std::size_t size_bytes = 0;
+    for (const raft::Entry& entry : request->entries) {
+      size_bytes += entry.data.size_bytes();
+    }
+    if (request->entries.size() > flow_.max_append_entries ||
+        (request->entries.size() > 1 && size_bytes > flow_.max_append_size_bytes)) {
+      history_.report(fmt::format("node {} sends {} entries of {} bytes at once", message.from.id.value(),
+                                  request->entries.size(), size_bytes));
+    }
+  }
+}
+
+// A vote must be stored before it is sent, and that includes the vote for itself that a candidate's request
+// implies. Otherwise the candidate could crash, campaign again in the same term with a shorter log, and count
+// a vote that was granted to the longer log.
+void Ledger::check_vote(const raft::Message& message, const Disk& disk) {
+  const auto* answer = std::get_if<raft::VoteResponse>(&message.body);
+  if (answer != nullptr && !answer->granted) {
+    return;
+  }
+  const raft::Member& chosen = answer != nullptr ? message.to : message.from;
+  const raft::HardState& stored = disk.hard_state;
+  if (stored.term < message.term || (stored.term == message.term && stored.voted_for != chosen)) {
+    history_.report(fmt::format("node {} votes for {} in term {}, and its disk does not know",
+                                message.from.id.value(), chosen.id.value(), message.term.value()));
+  }
+  const auto [given, is_new] = votes_.try_emplace({message.from, message.term}, chosen);
+  if (given->second != chosen) {
+    history_.report(fmt::format("node {} votes for {} and for {} in term {}", message.from.id.value(),
+                                given->second.id.value(), chosen.id.value(), message.term.value()));
+  }
+}
+
+void Ledger::takes_state(const raft::Member& member, raft::Index position) {
+  Disk& disk = disks_.at(member);
+  disk.applied = std::max(disk.applied, position);
+}
+
+void Ledger::applies(const raft::Member& member, const raft::Entry& entry) {
+  Disk& disk = disks_.at(member);
+  if (entry.index != disk.applied.next()) {
+    history_.report(fmt::format("node {} applies entry {} after {}", member.id.value(), entry.index.value(),
+                                disk.applied.value()));
+  }
+  disk.applied = entry.index;
+  if (disk.term_at(entry.index) != entry.term) {
+    history_.report(fmt::format("node {} applies entry {}, which is not on its disk", member.id.value(),
+                                entry.index.value()));
+  }
+  if (committed_term_at(entry.index) != entry.term) {
+    history_.report(fmt::format("node {} applies entry {} of term {}, which is not committed",
+                                member.id.value(), entry.index.value(), entry.term.value()));
+  }
+  newest_applied_term_ = std::max(newest_applied_term_, entry.term);
+}
+
+void Ledger::waits(const raft::Member& member, std::size_t size_bytes, std::size_t newest_bytes) {
+  if (size_bytes > flow_.max_unapplied_bytes + newest_bytes) {
+    history_.report(fmt::format("{} bytes wait to be applied on node {}", size_bytes, member.id.value()));
+  }
+}
+
+}  // namespace parley::sim

@@ -1,0 +1,128 @@
+// LogChecker keeps a model of every member's log on disk and of the committed entries, and checks the nodes'
+// behavior against it:
+//   - Stored data survives restarts.
+//   - A vote or an acknowledgement is sent only after it is stored, and a member votes once in a term.
+//   - Logs that share an (index, term) are identical up to it, and committed entries are never overwritten.
+//   - Entries are applied in order, and only if they are committed and stored locally.
+//   - Appends and the apply queue respect the flow limits.
+//
+// Unlike any real node, the checker sees all disks at once. It reports violations to the HistoryChecker. Not
+// thread-safe.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <span>
+#include <string>
+#include <unordered_map>
+#include <utility>
+#include <vector>
+
+#include "raft/config.h"
+#include "raft/message.h"
+#include "raft/types.h"
+#include "sim/checkers/history_checker.h"
+
+namespace parley::sim {
+
+class Ledger {
+ public:
+  Ledger(History& history, const raft::FlowConfig& flow) : history_(history), flow_(flow) {}
+
+  // A process has started with the recovered log `found`, and with its state applied up to `applied`. Checks
+  // that the log is the one that was stored before.
+  void opened(const raft::Member& member, const raft::RecoveredLog& found, raft::Index applied);
+  // A node has queued `batch` for its disk. Records the configurations in the batch.
+  void is_to_store(const raft::StorageBatch& batch);
+  void stored(const raft::Member& member, std::span<const raft::StorageBatch> batches);
+  // A process crashed while writing these batches, so any prefix of them may be on disk.
+  void cut_short(const raft::Member& member, std::span<const raft::StorageBatch> batches);
+  // The node's disk was replaced, so its next process may start with an empty log.
+  void wiped(base::NodeId id) { newest_.erase(id); }
+  // The member's disk was replaced by an older copy. The member counts as lost from now on.
+  void put_back(const raft::Member& member) {
+    wiped(member.id);
+    put_back_.emplace(member, disks_.at(member));
+  }
+
+  // A node is sending `message`. Checks that the sender has stored everything that the message promises.
+  void says(const raft::Message& message);
+  // Records that the entry at committed() + 1 has `term`, and was committed by the leader of `committed_in`.
+  void commits(raft::Term term, raft::Term committed_in) { committed_.push_back({term, committed_in}); }
+  // The member has switched to a snapshot at `position`. If `position` is none, its applied index stays
+  // unchanged.
+  void takes_state(const raft::Member& member, raft::Index position);
+  // The member's state machine is about to apply `entry`.
+  void applies(const raft::Member& member, const raft::Entry& entry);
+  // An entry of `newest_bytes` has joined the member's apply queue, which now holds `size_bytes` in total.
+  void waits(const raft::Member& member, std::size_t size_bytes, std::size_t newest_bytes);
+
+  // Returns the configurations that may be in effect: the newest committed one, and all uncommitted ones that
+  // could follow it.
+  [[nodiscard]] std::vector<raft::Configuration> deciding() const;
+  // Returns true if the member's disk was wiped or restored from an old copy.
+  [[nodiscard]] bool is_lost(const raft::Member& member) const;
+  // Returns true if the member has every committed entry on its disk.
+  [[nodiscard]] bool has_all_committed(const raft::Member& member) const;
+
+  // Returns the highest index that any leader has committed.
+  [[nodiscard]] raft::Index committed() const { return raft::Index(committed_.size()); }
+  struct Place {
+    raft::Index index;
+    raft::Term term;
+  };
+  // Returns the newest entry that was committed by a leader of a term before `term`.
+  [[nodiscard]] std::optional<Place> newest_committed_before(raft::Term term) const;
+  // Returns true if a majority of the voters has stored this entry. A joint configuration needs a majority in
+  // both halves.
+  [[nodiscard]] bool is_on_majority(const raft::Configuration& configuration, raft::Index index,
+                                    raft::Term term) const;
+  // Returns the highest term of any entry that any node has applied.
+  [[nodiscard]] raft::Term newest_applied_term() const { return newest_applied_term_; }
+
+ private:
+  struct Disk {
+    raft::HardState hard_state;
+    raft::Index base;  // The compaction point.
+    raft::Term base_term;
+    std::vector<raft::Term> terms;  // The terms of the entries after `base`.
+    // The last index that the member's current process has applied.
+    raft::Index applied;
+
+    [[nodiscard]] raft::Index last() const { return raft::Index(base.value() + terms.size()); }
+    [[nodiscard]] raft::Term term_at(raft::Index index) const;  // None if the entry is missing or compacted.
+    void store(const raft::StorageBatch& batch);
+    [[nodiscard]] bool is(const Disk& found) const;
+  };
+  struct Committed {
+    raft::Term term;
+    raft::Term committed_in;  // The term of the leader that committed the entry.
+  };
+  struct Content {  // The data and the predecessor of the entry with one (index, term).
+    std::uint64_t hash = 0;
+    raft::Term previous_term;
+  };
+
+  void check_entries(const raft::Member& member, const Disk& disk, const raft::StorageBatch& batch);
+  void check_vote(const raft::Message& message, const Disk& disk);
+  [[nodiscard]] raft::Term committed_term_at(raft::Index index) const {
+    return index.is_none() || index > committed() ? raft::Term() : committed_[index.value() - 1].term;
+  }
+
+  History& history_;
+  const raft::FlowConfig flow_;
+  std::map<raft::Member, Disk> disks_;
+  std::map<base::NodeId, raft::Member> newest_;  // The member whose log is on each node's disk.
+  std::multimap<raft::Member, Disk> put_back_;   // Each restored member's disk just before the restore.
+  std::map<raft::Member, std::vector<raft::StorageBatch>> cut_short_;
+  std::map<std::pair<raft::Member, raft::Term>, raft::Member> votes_;
+  // All configurations in any log, keyed by their entry's (index, term).
+  std::map<std::pair<raft::Index, raft::Term>, raft::Configuration> brought_;
+  // Keyed by (index, term). Never iterated, so its order cannot affect a run.
+  std::unordered_map<std::uint64_t, Content> contents_;
+  std::vector<Committed> committed_;  // Element 0 describes index 1.
+  raft::Term newest_applied_term_;
+};
+
+}  // namespace parley::sim

@@ -1,0 +1,56 @@
+// FileChecker checks the rules for files (docs/protocol.md, rules 20 to 23) against the actual content of the
+// simulated disks. It never trusts a node's own count of its blobs. It reports violations to the
+// HistoryChecker. Not thread-safe.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <set>
+#include <vector>
+
+#include "sim/cluster/simulated_cluster.h"
+
+namespace parley::sim {
+
+class FileChecker {
+ public:
+  explicit FileChecker(ShippedCluster& cluster) : cluster_(cluster) {}
+
+  // A client's upload of this chunk was acknowledged.
+  void on_acknowledged(const blobs::Blob& chunk) { acknowledged_[chunk.hash] = chunk; }
+  // A client is about to delete the only file with this chunk.
+  void on_deleting(const blobs::Blob& chunk) { acknowledged_.erase(chunk.hash); }
+  // Called when `node` publishes its status. When the node first reports ready, checks that it has every
+  // chunk that it could have copied.
+  void on_status(const ShippedNode& node);
+
+  // Returns true if /readyz and `parley cluster doctor` would show an operator no problem on any member.
+  [[nodiscard]] bool are_all_members_in_order() const;
+  // If are_all_members_ready(), checks that every chunk would survive the loss of any minority of the voters.
+  void check_copies();
+  // Returns true if every member reports ready and holds every acknowledged chunk.
+  [[nodiscard]] bool have_all_members_everything() const;
+
+ private:
+  // Records which nodes held each chunk at the moment when a process became a voter in contact with the
+  // leader.
+  struct Arrival {
+    raft::Member member;
+    std::uint64_t process = 0;
+    Time at{0};
+    std::map<base::BlobHash, std::set<const ShippedNode*>> holders;  // Emptied once the node is ready.
+  };
+
+  [[nodiscard]] std::vector<const ShippedNode*> members() const;
+  [[nodiscard]] Arrival note_arrival(const ShippedNode& node) const;
+  void check_ready_node(const ShippedNode& node, const Arrival& arrival);
+  // Returns true if the nodes know each other as members and their links have had no fault since `since`.
+  [[nodiscard]] bool could_copy(const ShippedNode& from, const ShippedNode& to, Time since) const;
+
+  ShippedCluster& cluster_;
+  std::map<base::BlobHash, blobs::Blob> acknowledged_;
+  std::map<base::NodeId, Arrival> arrivals_;
+};
+
+}  // namespace parley::sim

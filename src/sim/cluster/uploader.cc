@@ -1,0 +1,145 @@
+#include "sim/cluster/uploader.h"
+
+#include <fmt/format.h>
+
+#include <array>
+#include <cstring>
+#include <utility>
+
+#include "blobs/store.h"
+#include "node/files/blob_membership.h"
+
+namespace parley::sim {
+namespace {
+
+constexpr Duration kLongestUploadPause{200'000};
+constexpr Duration kUploadStepLimit{600'000};
+constexpr Duration kUploadLimit{1'500'000};
+constexpr std::uint64_t kDeletionsPercent = 15;
+// Uploads pause at this many files. Under the smallest flow limits, a node applies entries more slowly than
+// uploads add them, and would not become ready while the uploads continue.
+constexpr std::size_t kMaxUploadedFiles = 80;
+
+}  // namespace
+
+Uploader::Uploader(ShippedCluster& cluster, FileChecker& checker, Rng rng)
+    : cluster_(cluster), checker_(checker), rng_(rng) {}
+
+void Uploader::begin_later() {
+  cluster_.scheduler.after(rng_.between(Duration(0), kLongestUploadPause), [this, attempt = ++attempt_] {
+    if (attempt == attempt_ && !is_stopping_ && acknowledged_.size() < kMaxUploadedFiles) {
+      begin();
+    }
+  });
+}
+
+void Uploader::begin() {
+  node_ = rng_.pick(cluster_.nodes).get();
+  if (!node_->runs()) {
+    begin_later();
+    return;
+  }
+  // A node that crashes never responds, so each attempt needs a timeout.
+  cluster_.scheduler.after(kUploadLimit, [this, attempt = attempt_] {
+    if (attempt == attempt_) {
+      begin_later();
+    }
+  });
+  if (self_.account.is_none()) {
+    create_account();
+  } else if (!acknowledged_.empty() && rng_.chance(kDeletionsPercent)) {
+    delete_oldest_file();
+  } else {
+    create_file();
+  }
+}
+
+chat::RequestKey Uploader::new_request() {
+  const std::uint64_t number = rng_.next();
+  std::array<std::uint8_t, 10> random{};
+  std::memcpy(random.data() + 2, &number, sizeof number);
+  return {.id = base::make_request_id(cluster_.world.wall_clock().count(), random), .content_digest = number};
+}
+
+void Uploader::write(const chat::Command& command, OnDone then) {
+  node_->write(command, kUploadStepLimit,
+               [this, attempt = attempt_,
+                then = std::move(then)](const base::Result<chat::CommandResult>& result) mutable {
+                 if (attempt != attempt_) {
+                   return;
+                 }
+                 if (result && result->verdict == chat::Verdict::done) {
+                   then(*result);
+                 } else {
+                   begin_later();
+                 }
+               });
+}
+
+// An earlier attempt may have succeeded unnoticed, so each attempt takes a new name and session.
+void Uploader::create_account() {
+  self_.session.bytes.fill(UINT8_MAX);
+  std::memcpy(self_.session.bytes.data(), &attempt_, sizeof attempt_);
+  write(chat::CreateAccount{.request = new_request(),
+                            .name = fmt::format("uploader-{}", attempt_),
+                            .password_hash = "$argon2id$fake",
+                            .session = self_.session},
+        [this](const chat::CommandResult& result) {
+          self_.account = result.account;
+          begin_later();
+        });
+}
+
+chat::NoteChunk Uploader::note_of(const Upload& upload, bool is_stored) const {
+  return {self_,
+          upload.file,
+          chat::ChunkNumber(1),
+          static_cast<std::uint32_t>(upload.chunk.data.size_bytes()),
+          upload.chunk.hash,
+          is_stored};
+}
+
+void Uploader::create_file() {
+  const blobs::Blob chunk = blobs::make_blob(fmt::format("chunk {}", attempt_));
+  write(chat::CreateFile{new_request(), self_, {"notes.txt", "text/plain", chunk.data.size_bytes()}},
+        [this, chunk](const chat::CommandResult& created) {
+          const Upload upload{chat::FileId(created.position.value()), chunk};
+          write(note_of(upload, false), [this, upload](const chat::CommandResult&) { store_chunk(upload); });
+        });
+}
+
+void Uploader::store_chunk(const Upload& upload) {
+  auto on_noted = [this, upload, voters = node::voters_of(node_->status())](const chat::CommandResult&) {
+    if (node::voters_of(node_->status()) != voters) {
+      store_chunk(upload);
+      return;
+    }
+    cluster_.story.tell_of(node_->id(), "acknowledges \"{}\"", upload.chunk.data.view());
+    cluster_.history.meets("chunk_acknowledged");
+    checker_.on_acknowledged(upload.chunk);
+    acknowledged_.push_back(upload);
+    begin_later();
+  };
+  node_->put_blob(upload.chunk, kUploadStepLimit,
+                  [this, upload, attempt = attempt_,
+                   on_noted = std::move(on_noted)](const base::Result<void>& stored) mutable {
+                    if (attempt != attempt_) {
+                      return;
+                    }
+                    if (stored) {
+                      write(note_of(upload, true), std::move(on_noted));
+                    } else {
+                      begin_later();
+                    }
+                  });
+}
+
+void Uploader::delete_oldest_file() {
+  const Upload upload = acknowledged_.front();
+  acknowledged_.pop_front();
+  checker_.on_deleting(upload.chunk);
+  write(chat::DeleteFile{new_request(), self_, upload.file},
+        [this](const chat::CommandResult&) { begin_later(); });
+}
+
+}  // namespace parley::sim

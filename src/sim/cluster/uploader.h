@@ -1,0 +1,51 @@
+// Uploader is a simulated client that uploads files of one chunk, and occasionally deletes one. For each
+// chunk it takes the same steps as service/handlers/upload_download_handlers.cc, through one node. After a
+// failure it starts over with a new file and a newly drawn node. Not thread-safe.
+#pragma once
+
+#include <cstdint>
+#include <deque>
+#include <functional>
+
+#include "sim/cluster/file_checker.h"
+
+namespace parley::sim {
+
+class Uploader {
+ public:
+  Uploader(ShippedCluster& cluster, FileChecker& checker, Rng rng);
+
+  void start() { begin_later(); }
+  // Starts no further attempts. The current attempt may still finish.
+  void stop() { is_stopping_ = true; }
+
+ private:
+  struct Upload {
+    chat::FileId file;
+    blobs::Blob chunk;
+  };
+  using OnDone = std::move_only_function<void(const chat::CommandResult&)>;
+
+  // Schedules the next attempt, and ends the current one so that late responses to it are ignored.
+  void begin_later();
+  void begin();
+  void create_account();
+  void create_file();
+  void store_chunk(const Upload& upload);
+  void delete_oldest_file();
+  // Calls `then` if the command succeeds within this attempt.
+  void write(const chat::Command& command, OnDone then);
+  [[nodiscard]] chat::NoteChunk note_of(const Upload& upload, bool is_stored) const;
+  [[nodiscard]] chat::RequestKey new_request();
+
+  ShippedCluster& cluster_;
+  FileChecker& checker_;
+  Rng rng_;
+  chat::Authority self_;
+  ShippedNode* node_ = nullptr;  // The node that the current attempt uses.
+  std::uint64_t attempt_ = 0;
+  std::deque<Upload> acknowledged_;
+  bool is_stopping_ = false;
+};
+
+}  // namespace parley::sim

@@ -1,0 +1,112 @@
+#include "sim/node/blob_runner.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/limits.h"
+#include "node/files/blob_membership.h"
+
+namespace parley::sim {
+namespace {
+
+constexpr Duration kBlobTaskDelay{100};
+// One step may write a blob and sync it twice. Instant steps would make every catch-up too short for faults
+// to hit.
+constexpr Duration kBlobStepTime{2'000};
+
+}  // namespace
+
+BlobRunner::BlobRunner(Process& process, wal::FileSystem& disk, const std::string& data_folder,
+                       std::uint64_t seed)
+    : process_(process),
+      last_ask_(seed >> 1U),
+      keeper_(disk, data_folder, static_cast<blobs::Ports&>(*this)) {}
+
+void BlobRunner::post(std::move_only_function<void()> task) {
+  process_.later(kBlobTaskDelay, [this, task = std::move(task)]() mutable {
+    members_.reset();
+    task();
+    step();
+  });
+}
+
+void BlobRunner::step() {
+  if (readiness_.take_request()) {
+    keeper_.begin_catch_up();
+  }
+  const blobs::Time next = std::max(keeper_.step(), now() + kBlobStepTime);
+  lacking_ = keeper_.patrol().lacking();
+  readiness_.set_behind(keeper_.is_behind());
+  if (next < wakes_at_) {
+    wakes_at_ = next;
+    process_.later(std::chrono::ceil<Duration>(next - now()), [this, next] {
+      if (next == wakes_at_) {
+        wakes_at_ = blobs::Time::max();
+        members_.reset();
+        step();
+      }
+    });
+  }
+}
+
+void BlobRunner::put(const blobs::Blob& blob, Duration limit, blobs::PutDone done) {
+  post([this, blob, limit, done = std::move(done)]() mutable {
+    keeper_.put(blob, now() + limit, std::move(done));
+  });
+}
+
+void BlobRunner::survey(Duration limit, blobs::SurveyDone done) {
+  post([this, limit, done = std::move(done)]() mutable {
+    keeper_.survey({.is_fresh = true}, now() + limit, std::move(done));
+  });
+}
+
+void BlobRunner::on_message(base::NodeId from, blobs::Message message) {
+  post([this, from, message = std::move(message)] { keeper_.on_message(from, message); });
+}
+
+void BlobRunner::on_changed() {
+  has_files_ = true;
+  post([this] { keeper_.patrol().notice(); });
+}
+
+void BlobRunner::on_link_changed() {
+  if (has_files_) {
+    post([this] { keeper_.patrol().hurry(); });
+  }
+}
+
+void BlobRunner::on_status(const node::NodeStatus& status, std::optional<std::uint32_t> age_ms) {
+  if (readiness_.observe(status, age_ms)) {
+    post([] {});
+  }
+}
+
+void BlobRunner::describe(node::NodeStatus& status) const {
+  status.blob_state = readiness_.state(status.as_of.age_ms);
+  status.lacking_blobs = lacking_;
+}
+
+const blobs::Members& BlobRunner::members() {
+  if (!members_) {
+    members_ = node::blob_members_of(process_.status());
+  }
+  return *members_;
+}
+
+bool BlobRunner::send(base::NodeId to, blobs::Message message) {
+  return formats_.who_know(chat::StateFormat::files).contains(to) &&
+         process_.send_now(to, std::move(message));
+}
+
+void BlobRunner::read_named(unsigned first_shelf) {
+  process_.read(node::ReadMode::linearizable, std::chrono::milliseconds(base::kDefaultDeadline_ms),
+                [this, first_shelf](const base::Result<chat::Reader*>& reader, const node::AsOf&) {
+                  auto named = reader ? (*reader)->blobs(first_shelf) : std::unexpected(reader.error());
+                  post([this, named = named ? std::optional(*std::move(named)) : std::nullopt] {
+                    keeper_.patrol().on_named(named);
+                  });
+                });
+}
+
+}  // namespace parley::sim

@@ -1,0 +1,292 @@
+#include "sim/scenarios/seed_runner.h"
+
+#include <fmt/format.h>
+#include <malloc.h>
+#include <poll.h>
+#include <spdlog/spdlog.h>
+#include <sqlite3.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <array>
+#include <cerrno>
+#include <cstdio>
+#include <cstdlib>
+#include <sstream>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "base/ensure.h"
+
+namespace parley::sim {
+namespace {
+
+constexpr std::uint64_t kSeedsPerChild = 50;
+constexpr std::array<std::pair<std::string_view, ShippedPlant>, 9> kPlants = {
+    {{"none", ShippedPlant::none},
+     {"lying_disk", ShippedPlant::lying_disk},
+     {"persisted_early", ShippedPlant::persisted_early},
+     {"stale_read", ShippedPlant::stale_read},
+     {"retry_as_new", ShippedPlant::retry_as_new},
+     {"skip_entry", ShippedPlant::skip_entry},
+     {"deaf_after_restart", ShippedPlant::deaf_after_restart},
+     {"endless_queue", ShippedPlant::endless_queue},
+     {"ready_without_files", ShippedPlant::ready_without_files}}};
+
+// Sends one line from a child to the parent. The lines are "seed N" before seed N runs, "told LINE" for each
+// trace line, and finally either "fail DESCRIPTION" or "total" followed by the counters.
+void say(int to, std::string line) {
+  std::ranges::replace(line, '\n', ' ');
+  line += '\n';
+  std::string_view left = line;
+  while (!left.empty()) {
+    const ssize_t count = ::write(to, left.data(), left.size());
+    base::ensure(count > 0 || errno == EINTR, "the parent listens");
+    left.remove_prefix(static_cast<std::size_t>(std::max<ssize_t>(count, 0)));
+  }
+}
+
+void add(ShippedTotal& total, const ShippedResult& result) {
+  total.writes += result.writes;
+  total.reads += result.reads;
+  total.elections += result.elections;
+  total.states_compared += result.states_compared;
+  total.deeds += result.deeds;
+  total.virtual_time += result.virtual_time;
+  for (const auto& [fault, times] : result.faults) {
+    total.faults[fault] += times;
+  }
+}
+
+// Makes malloc keep freed memory, because each node allocates and frees files of several megabytes. Also
+// turns off SQLite's mutexes and memory statistics, which the single-threaded simulator does not need.
+void save_time() {
+  ::sqlite3_config(SQLITE_CONFIG_SINGLETHREAD);
+  ::sqlite3_config(SQLITE_CONFIG_MEMSTATUS, 0);
+  constexpr int kKeptBytes = 1 << 30;
+  ::mallopt(M_MMAP_THRESHOLD, kKeptBytes);
+  ::mallopt(M_TRIM_THRESHOLD, kKeptBytes);
+}
+
+[[noreturn]] void run_seeds(const ShippedSeeds& seeds, std::uint64_t first, std::uint64_t last, bool tells,
+                            int to) {
+  save_time();
+  spdlog::set_level(spdlog::level::off);
+  const Listener listener =
+      tells ? Listener([to](const std::string& line) { say(to, "told " + line); }) : Listener();
+  ShippedTotal total;
+  for (std::uint64_t seed = first; seed <= last; ++seed) {
+    say(to, fmt::format("seed {}", seed));
+    const ShippedResult result = run_shipped(seeds.of(seed), listener);
+    if (result.violation) {
+      say(to, "fail " + *result.violation);
+      std::_Exit(0);
+    }
+    add(total, result);
+  }
+  std::string line = fmt::format("total {} {} {} {} {} {}", total.writes, total.reads, total.elections,
+                                 total.states_compared, total.deeds, total.virtual_time.count());
+  for (const auto& [fault, times] : total.faults) {
+    line += fmt::format(" {} {}", fault, times);
+  }
+  say(to, line);
+  std::_Exit(0);
+}
+
+struct ShippedChild {
+  pid_t pid = 0;
+  int from = -1;
+  std::uint64_t seed = 0;  // The seed that the child is running.
+  std::uint64_t seeds = 0;
+  std::string unread;
+  bool has_finished = false;  // The child has sent its "fail" or "total" line.
+};
+
+class ShippedSoak {
+ public:
+  ShippedSoak(const ShippedSeeds& seeds, const std::function<void(const ShippedTotal&)>& progress,
+              const Listener& listener)
+      : seeds_(seeds), progress_(progress), listener_(listener), next_(seeds.first) {}
+
+  ShippedTotal run() {
+    while (true) {
+      while (!total_.failure && next_ <= seeds_.last && children_.size() < seeds_.processes) {
+        begin();
+      }
+      if (children_.empty()) {
+        return std::move(total_);
+      }
+      listen();
+      if (progress_) {
+        progress_(total_);
+      }
+    }
+  }
+
+ private:
+  void begin() {
+    const std::uint64_t first = next_;
+    const std::uint64_t last = std::min(seeds_.last, first + kSeedsPerChild - 1);
+    int ends[2];
+    base::ensure(::pipe(ends) == 0, "a pipe can be made");
+    std::fflush(nullptr);  // Otherwise the child would print the buffered output again.
+    const pid_t pid = ::fork();
+    base::ensure(pid >= 0, "a process can be made");
+    if (pid == 0) {
+      ::close(ends[0]);
+      run_seeds(seeds_, first, last, static_cast<bool>(listener_), ends[1]);
+    }
+    ::close(ends[1]);
+    children_.push_back({.pid = pid, .from = ends[0], .seed = first, .seeds = last - first + 1});
+    next_ = last + 1;
+  }
+
+  void listen() {
+    std::vector<pollfd> polled;
+    for (const ShippedChild& child : children_) {
+      polled.push_back(pollfd{child.from, POLLIN, 0});
+    }
+    if (::poll(polled.data(), polled.size(), -1) < 0) {
+      return;  // Interrupted by a signal.
+    }
+    for (std::size_t i = polled.size(); i-- > 0;) {
+      if (polled[i].revents != 0 && !hear(children_[i])) {
+        end(children_[i]);
+        children_.erase(children_.begin() + static_cast<std::ptrdiff_t>(i));
+      }
+    }
+  }
+
+  // Returns false if the child has closed the pipe.
+  bool hear(ShippedChild& child) {
+    std::array<char, 65'536> buffer{};
+    const ssize_t count = ::read(child.from, buffer.data(), buffer.size());
+    if (count <= 0) {
+      return count < 0 && errno == EINTR;
+    }
+    child.unread.append(buffer.data(), static_cast<std::size_t>(count));
+    std::size_t begin = 0;
+    for (std::size_t end = child.unread.find('\n'); end != std::string::npos;
+         end = child.unread.find('\n', begin)) {
+      take(child, child.unread.substr(begin, end - begin));
+      begin = end + 1;
+    }
+    child.unread.erase(0, begin);
+    return true;
+  }
+
+  void take(ShippedChild& child, const std::string& line) {
+    const std::size_t space = line.find(' ');
+    const std::string kind = line.substr(0, space);
+    const std::string rest = line.substr(space + 1);
+    if (kind == "told") {
+      listener_(rest);
+    } else if (kind == "seed") {
+      child.seed = std::stoull(rest);
+    } else if (kind == "fail") {
+      child.has_finished = true;
+      fail({child.seed, rest});
+    } else {
+      child.has_finished = true;
+      add_total(rest);
+      total_.seeds += child.seeds;
+    }
+  }
+
+  void add_total(const std::string& line) {
+    std::istringstream words(line);
+    ShippedResult sum;
+    Duration::rep virtual_us = 0;
+    words >> sum.writes >> sum.reads >> sum.elections >> sum.states_compared >> sum.deeds >> virtual_us;
+    sum.virtual_time = Duration(virtual_us);
+    std::string fault;
+    for (std::uint64_t times = 0; words >> fault >> times;) {
+      sum.faults[fault] = times;
+    }
+    add(total_, sum);
+  }
+
+  void end(ShippedChild& child) {
+    ::close(child.from);
+    int status = 0;
+    while (::waitpid(child.pid, &status, 0) < 0 && errno == EINTR) {
+    }
+    if (!child.has_finished) {
+      fail({child.seed, fmt::format("the process ended with status {:#x}", status)});
+    }
+  }
+
+  void fail(ShippedFailure failure) {
+    if (!total_.failure || failure.seed < total_.failure->seed) {
+      total_.failure = std::move(failure);
+    }
+  }
+
+  const ShippedSeeds& seeds_;
+  const std::function<void(const ShippedTotal&)>& progress_;
+  const Listener& listener_;
+  std::uint64_t next_;
+  std::vector<ShippedChild> children_;
+  ShippedTotal total_;
+};
+
+}  // namespace
+
+ShippedOptions ShippedSeeds::of(std::uint64_t seed) const {
+  ShippedOptions one = options;
+  one.seed = seed;
+  if (mixes_sizes) {
+    one.nodes = seed % 3 == 0 ? 5 : 3;
+  }
+  return one;
+}
+
+ShippedTotal soak_shipped(const ShippedSeeds& seeds, const std::function<void(const ShippedTotal&)>& progress,
+                          const Listener& listener) {
+  return ShippedSoak(seeds, progress, listener).run();
+}
+
+std::uint64_t fewest_deeds(const ShippedOptions& failing) {
+  const auto fails_with = [&failing](std::uint64_t deeds) {
+    ShippedSeeds one{.options = failing, .first = failing.seed, .last = failing.seed};
+    one.options.most_deeds = deeds;
+    return soak_shipped(one).failure.has_value();
+  };
+  if (fails_with(0)) {
+    return 0;
+  }
+  std::uint64_t passes = 0;
+  std::uint64_t fails = 1;
+  while (fails < failing.most_deeds && !fails_with(fails)) {
+    passes = fails;
+    fails *= 2;
+  }
+  while (fails - passes > 1) {
+    const std::uint64_t middle = passes + (fails - passes) / 2;
+    (fails_with(middle) ? fails : passes) = middle;
+  }
+  return fails;
+}
+
+std::string_view name(ShippedPlant plant) {
+  return std::ranges::find(kPlants, plant, &std::pair<std::string_view, ShippedPlant>::second)->first;
+}
+
+std::string plant_names() {
+  std::string names;
+  for (const auto& [name, plant] : kPlants) {
+    names += names.empty() ? "" : ", ";
+    names += name;
+  }
+  return names;
+}
+
+std::optional<ShippedPlant> shipped_plant_named(std::string_view text) {
+  const auto* const found =
+      std::ranges::find(kPlants, text, &std::pair<std::string_view, ShippedPlant>::first);
+  return found == kPlants.end() ? std::nullopt : std::optional(found->second);
+}
+
+}  // namespace parley::sim

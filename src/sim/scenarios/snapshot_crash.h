@@ -1,0 +1,27 @@
+// A scripted scenario (tests/scenarios.md, J8): a node is down until it needs a snapshot, crashes at a chosen
+// disk operation while receiving or installing that snapshot, and must still catch up after its restart. The
+// scenario runs on the calling thread.
+#pragma once
+
+#include <cstdint>
+
+#include "sim/node/simulated_node.h"
+
+namespace parley::sim {
+
+struct LateNodeOptions {
+  std::uint64_t seed = 1;
+  DiskWork work = DiskWork::takes_snapshot;  // Or installs_snapshot.
+  std::uint64_t operation = 0;  // The disk operation of `work` at which the node crashes, counted from 0.
+  Death how = Death::killed;
+};
+
+enum class LateNode : std::uint8_t {
+  did_not_die,  // The work finished before it reached that operation.
+  came_back,    // The node crashed, restarted and caught up with the leader.
+  is_stuck,
+};
+
+[[nodiscard]] LateNode die_while_catching_up(const LateNodeOptions& options);
+
+}  // namespace parley::sim

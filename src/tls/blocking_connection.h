@@ -1,0 +1,42 @@
+// BlockingConnection performs one short request and response with a server, in plaintext or over TLS. One
+// deadline covers all steps. Its methods block, so it is meant for commands and checks, never for a running
+// node's network thread. Not thread-safe.
+#pragma once
+
+#include <chrono>
+#include <expected>
+#include <memory>
+#include <string>
+#include <string_view>
+
+#include "base/net/address.h"
+#include "base/os/file_descriptor.h"
+#include "tls/stream.h"
+
+namespace parley::tls {
+
+class Line {
+ public:
+  using Time = std::chrono::steady_clock::time_point;
+
+  // Tries the host's IP addresses in order, each for at most `timeout_per_address`, until one accepts.
+  [[nodiscard]] static std::expected<Line, Failure> connect(
+      const base::Address& address, Time deadline,
+      std::chrono::milliseconds for_each = std::chrono::seconds(3));
+  // Performs the TLS handshake. `host` has the same meaning as in Stream's constructor.
+  [[nodiscard]] std::expected<void, Failure> secure(const Context& context, const std::string& host);
+  // Requires a previous call of start_tls().
+  [[nodiscard]] const Stream& stream() const { return *stream_; }
+
+  // Sends `request`, and returns the bytes that the server sends until it closes. Stops reading after 1 MiB.
+  [[nodiscard]] std::expected<std::string, Failure> ask(std::string_view request);
+
+ private:
+  Line(base::Descriptor socket, Time deadline) : socket_(std::move(socket)), deadline_(deadline) {}
+
+  base::Descriptor socket_;
+  Time deadline_;
+  std::unique_ptr<Stream> stream_;  // Null for a plaintext connection.
+};
+
+}  // namespace parley::tls

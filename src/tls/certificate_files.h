@@ -1,0 +1,27 @@
+// Loads and stores certificate files. The folder named by `parleyd --tls` holds the CA: authority.crt is
+// readable by all users, and authority.key only by its owner. These functions may be called from any thread,
+// and block on disk I/O.
+#pragma once
+
+#include <functional>
+#include <string>
+
+#include "tls/certificate_authority.h"
+
+namespace parley::tls {
+
+[[nodiscard]] inline std::string certificate_file(const std::string& folder) {
+  return folder + "/authority.crt";
+}
+
+[[nodiscard]] Result<Credential> load_credential(const std::string& chain_file, const std::string& key_file);
+[[nodiscard]] Result<Authority> load_authority(const std::string& folder);
+// Calls `obtain_ca` and stores the resulting CA in `folder`. The callback runs only after checking that the
+// folder is writable and holds no CA yet, because the callback may use up a join token.
+[[nodiscard]] Result<Authority> store_authority(const std::string& folder,
+                                                const std::function<Result<Authority>()>& get);
+
+// Loads the CAs that a client trusts from a PEM file with one or more certificates.
+[[nodiscard]] Result<Trust> load_trust(const std::string& file);
+
+}  // namespace parley::tls

@@ -1,0 +1,21 @@
+// Tests the messages that explain why an address could not be bound.
+#include "base/net/listen_address.h"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <cerrno>
+
+namespace parley::base {
+namespace {
+
+using ::testing::HasSubstr;
+
+TEST(ListenAddress, DescribesBindErrorsInPlainLanguage) {
+  EXPECT_THAT(listen_trouble(EACCES), HasSubstr("ports below 1024 need root"));
+  EXPECT_EQ(listen_trouble(EADDRINUSE), "the address is in use");
+  EXPECT_EQ(listen_trouble(EADDRNOTAVAIL), "this machine has no such address");
+}
+
+}  // namespace
+}  // namespace parley::base

@@ -1,0 +1,156 @@
+// Uploads, deletes and uploads again a few blobs at random, while seeded faults are injected. PARLEY_SEED
+// sets the first seed, and PARLEY_LIVES sets the number of runs.
+#include <gtest/gtest.h>
+
+#include <algorithm>
+#include <cstdlib>
+
+#include "tests/blobs/simulated_blob_cluster.h"
+
+namespace parley::blobs::testing {
+namespace {
+
+using namespace std::chrono_literals;
+
+// One run with one seed, on a cluster of three to five nodes.
+class BlobLife {
+ public:
+  explicit BlobLife(std::uint64_t seed) : cluster_(3 + seed % 3, seed) {
+    cluster_.trouble_percent = rng_.below(30);
+    for (std::size_t i = 1; i <= 6; ++i) {
+      blobs_.push_back(make_blob(std::to_string(seed) + std::string(200 * i, 'x')));
+    }
+  }
+
+  void step() {
+    SimulatedNode& node = cluster_.nodes[rng_.below(cluster_.nodes.size())];
+    const Blob& blob = rng_.pick(blobs_);
+    if (rng_.chance(40)) {
+      cluster_.upload(node, blob, [this](const base::Result<void>& end) { stored += end ? 1U : 0U; });
+    } else if (rng_.chance(35)) {
+      cluster_.forget(blob);
+    } else if (rng_.chance(20)) {
+      node.act([&](Keeper& keeper) {
+        keeper.get(blob.hash, cluster_.now() + 9s,
+                   [blob](const auto& data) { EXPECT_EQ(data.value_or(blob.data), blob.data); });
+      });
+    } else {
+      rng_.coin() ? harm(node, blob) : heal(node);
+    }
+    cluster_.run_for(rng_.between(0ms, 150ms));
+    std::erase_if(refilling_, has_recovered);
+    std::ranges::for_each(blobs_, [this](const Blob& each) { expect_majority(each); });
+  }
+
+  // Ends all faults, and expects that the nodes by themselves fetch all stored blobs and delete all
+  // unreferenced ones. The only help that they get is a request to verify their blobs if one of them was
+  // damaged.
+  void end() {
+    cluster_.trouble_percent = 0;
+    std::ranges::for_each(cluster_.nodes, heal);
+    cluster_.run_for(40s);
+    for (SimulatedNode& node : cluster_.nodes) {
+      if (rotten_.contains(&node)) {
+        node.act([](Keeper& keeper) { std::ignore = keeper.patrol().report({base::Position(1), true}); });
+      }
+    }
+    cluster_.run_for(5s);
+    for (const Blob& blob : blobs_) {
+      EXPECT_TRUE(!is_stored(blob) || copies(blob) == std::ssize(cluster_.nodes)) << "not fetched";
+    }
+    cluster_.run_for(31min);  // Long enough for a periodic round, which repeats failed deletions.
+    for (const Blob& blob : blobs_) {
+      EXPECT_TRUE(cluster_.state.contains(blob.hash) || copies(blob) == 0) << "not collected";
+    }
+  }
+
+  std::uint64_t stored = 0;
+
+ private:
+  void harm(SimulatedNode& node, const Blob& blob) {
+    switch (rng_.below(6)) {
+      case 0:
+        node.crash();
+        break;
+      case 1:
+        node.is_cut_off = true;
+        break;
+      case 2:  // All nodes lose power.
+        std::ranges::for_each(cluster_.nodes, &SimulatedNode::crash);
+        std::ranges::for_each(cluster_.nodes, heal);
+        break;
+      case 3:
+        lose_data(node, blob);
+        break;
+      default:
+        node.disk->inject(static_cast<sim::DiskFault>(rng_.below(4)), rng_.below(10));
+    }
+  }
+  // Wipes the node or damages one of its blobs, provided that the nodes which have lost data remain a
+  // minority.
+  void lose_data(SimulatedNode& node, const Blob& blob) {
+    if (2 * (failed_nodes() + 1) >= std::ssize(cluster_.nodes)) {
+      return;
+    }
+    if (rng_.chance(75)) {
+      node.wipe();
+      refilling_.insert(&node);
+    } else {
+      node.damage(blob);
+      rotten_.insert(&node);
+    }
+  }
+  static bool has_recovered(SimulatedNode* node) {
+    bool lacks_nothing = false;
+    node->act([&](Keeper& keeper) { lacks_nothing = keeper.patrol().lacking() == 0; });
+    return node->is_ready() && lacks_nothing;
+  }
+  static void heal(SimulatedNode& node) {
+    node.is_cut_off = false;
+    node.disk->clear_faults();
+    node.start();
+    node.begin_catch_up();
+  }
+  [[nodiscard]] std::ptrdiff_t failed_nodes() const { return std::ssize(refilling_) + std::ssize(rotten_); }
+  [[nodiscard]] bool is_stored(const Blob& blob) const {
+    return cluster_.state.contains(blob.hash) && cluster_.state.at(blob.hash).is_stored;
+  }
+  [[nodiscard]] std::ptrdiff_t copies(const Blob& blob) const {
+    return std::ranges::count_if(cluster_.nodes, [&](const SimulatedNode& node) { return node.has(blob); });
+  }
+  void expect_majority(const Blob& blob) {
+    const std::ptrdiff_t majority = std::ssize(cluster_.nodes) / 2 + 1;
+    EXPECT_TRUE(!is_stored(blob) || copies(blob) >= majority - failed_nodes())
+        << "only " << copies(blob) << " copies, with " << failed_nodes() << " failed nodes";
+  }
+
+  SimulatedCluster cluster_;
+  sim::Rng rng_ = cluster_.rng.fork();
+  std::vector<Blob> blobs_;
+  std::set<SimulatedNode*> refilling_;     // Wiped nodes that have not yet reported having all blobs again.
+  std::set<const SimulatedNode*> rotten_;  // Nodes with a damaged blob, which only a read can detect.
+};
+
+std::uint64_t setting(const char* name, std::uint64_t otherwise) {
+  const char* const text = std::getenv(name);
+  return text != nullptr ? std::stoull(text) : otherwise;
+}
+
+TEST(BlobSimulation, StoredBlobsStayOnMajorityAndEventuallyReachAllNodes) {
+  const std::uint64_t first = setting("PARLEY_SEED", 1);
+  const std::uint64_t lives = setting("PARLEY_LIVES", 150);
+  std::uint64_t stored = 0;
+  for (std::uint64_t seed = first; seed < first + lives && !HasFailure(); ++seed) {
+    SCOPED_TRACE("PARLEY_SEED=" + std::to_string(seed));
+    BlobLife life(seed);
+    for (int step = 0; step < 150 && !HasFailure(); ++step) {
+      life.step();
+    }
+    life.end();
+    stored += life.stored;
+  }
+  EXPECT_GT(stored, 10 * lives);
+}
+
+}  // namespace
+}  // namespace parley::blobs::testing

@@ -1,0 +1,208 @@
+// Tests ChecksumVfs. A flipped bit in the state must cause an error, but a valid write by another program
+// must not be mistaken for damage. See scenario F8 of tests/scenarios.md.
+#include "chat/sqlite/checksum_vfs.h"
+
+#include <SQLiteCpp/Database.h>
+#include <gtest/gtest.h>
+
+#include <filesystem>
+#include <fstream>
+#include <iterator>
+#include <string>
+
+#include "chat/query/reader.h"
+#include "chat/state_machine.h"
+#include "tests/chat/chat_harness.h"
+
+namespace parley::chat {
+namespace {
+
+constexpr std::streamoff kPageBytes = 4096;
+
+class CheckedState : public ::testing::Test {
+ protected:
+  CheckedState() {
+    open();
+    const base::ClusterId cluster{{1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16}};
+    EXPECT_TRUE(machine_->apply_founding(Position(1), cluster, std::string(32, 's')));
+    EXPECT_TRUE(machine_->commit());
+    EXPECT_TRUE(machine_->checkpoint_if_due());
+  }
+  void open() {
+    machine_.reset();
+    options_.disk = std::make_shared<CheckedDisk>(options_.vfs);  // A new VFS, as after a process restart.
+    auto opened = StateMachine::open(options_);
+    ASSERT_TRUE(opened.has_value()) << opened.error().what;
+    machine_ = *std::move(opened);
+  }
+  void apply(int entries) {
+    for (int i = 0; i < entries; ++i) {
+      ASSERT_TRUE(machine_->apply_nothing(machine_->applied().next()));
+      ASSERT_TRUE(machine_->commit());
+      ASSERT_TRUE(machine_->checkpoint_if_due());
+    }
+  }
+  // Grows the database until its checksums occupy more than one block of the checksum file.
+  void fill() const {
+    SQLite::Database database(options_.path, SQLite::OPEN_READWRITE, 0, options_.disk->vfs());
+    database.exec("CREATE TABLE filler (bytes BLOB)");
+    database.exec(
+        "WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < 3000) "
+        "INSERT INTO filler SELECT randomblob(3000) FROM n");
+    database.exec("PRAGMA wal_checkpoint(PASSIVE)");
+  }
+  // Flips one bit in every page of the database except the first, which holds the file header.
+  void flip_bits() const {
+    std::fstream file(options_.path, std::ios::in | std::ios::out | std::ios::binary);
+    const auto size = static_cast<std::streamoff>(std::filesystem::file_size(options_.path));
+    for (std::streamoff at = 2 * kPageBytes - 1; at < size; at += kPageBytes) {
+      file.seekg(at);
+      const char flipped = static_cast<char>(file.get() ^ 1);
+      file.seekp(at);
+      file.put(flipped);
+    }
+  }
+  [[nodiscard]] bool can_read_all() const {
+    SQLite::Database reader(options_.path, SQLite::OPEN_READONLY, 0, options_.disk->vfs());
+    return reader.execAndGet("PRAGMA integrity_check").getString() == "ok";
+  }
+
+  testing::TempFolder folder_;
+  StateOptions options_{.path = folder_.path() + "/state.db", .checkpoint_wal_size_bytes = 4096};
+  std::unique_ptr<StateMachine> machine_;
+};
+
+TEST_F(CheckedState, FlippedBitFailsTheReadAndMarksTheStateDamaged) {
+  apply(3);
+  EXPECT_TRUE(can_read_all());
+  flip_bits();
+  EXPECT_FALSE(machine_->is_damaged());
+  EXPECT_FALSE(can_read_all());
+  EXPECT_TRUE(machine_->is_damaged()) << "and who writes hears of it";
+}
+
+TEST_F(CheckedState, DetectsFlippedBitAfterRestart) {
+  apply(10);  // Afterwards, most pages are only in the database file and no longer in SQLite's WAL.
+  machine_.reset();
+  flip_bits();
+  open();
+  EXPECT_FALSE(can_read_all());
+}
+
+TEST_F(CheckedState, CheckpointByAnotherProcessWhileClosedIsNotDamage) {
+  apply(10);
+  // Another process checkpoints as much as it can, without updating the checksums.
+  machine_.reset();
+  SQLite::Database(options_.path, SQLite::OPEN_READWRITE).exec("PRAGMA wal_checkpoint(PASSIVE)");
+  open();
+  EXPECT_TRUE(can_read_all());
+  apply(10);
+  EXPECT_TRUE(can_read_all());
+}
+
+// An older release updates neither the checksums nor the position that the state hash refers to.
+TEST_F(CheckedState, WritesByAnOlderReleaseAreNotDamage) {
+  apply(10);
+  machine_.reset();
+  {
+    SQLite::Database older(options_.path, SQLite::OPEN_READWRITE);
+    for (int i = 0; i < 10; ++i) {
+      older.exec("UPDATE state SET applied = applied + 1; PRAGMA wal_checkpoint(PASSIVE)");
+    }
+  }
+  open();
+  EXPECT_TRUE(can_read_all());
+  apply(10);
+  EXPECT_TRUE(can_read_all());
+  flip_bits();
+  EXPECT_FALSE(can_read_all()) << "from then on it is checked again";
+}
+
+TEST_F(CheckedState, RestoredOlderCopyIsNotDamage) {
+  apply(5);
+  machine_.reset();
+  const std::string copy = folder_.path() + "/copy";
+  for (const char* const suffix : {"", "-wal"}) {
+    std::filesystem::copy_file(options_.path + suffix, copy + suffix);
+  }
+  open();
+  apply(20);
+  machine_.reset();
+  for (const char* const suffix : {"", "-wal"}) {
+    std::filesystem::rename(copy + suffix, options_.path + suffix);
+  }
+  std::filesystem::remove(options_.path + "-shm");
+  open();
+  EXPECT_TRUE(can_read_all());
+}
+
+// The state has several blocks of checksums, and the next process run rewrites only some of them. The
+// outdated checksums in the other blocks must not be trusted after a further restart.
+TEST_F(CheckedState, DiscardedChecksumsAreNotReloadedAfterRestart) {
+  fill();
+  machine_.reset();
+  {  // Like the sqlite3 shell, this connection checkpoints and deletes SQLite's WAL when it closes.
+    SQLite::Database tool(options_.path, SQLite::OPEN_READWRITE);
+    tool.exec("UPDATE filler SET bytes = randomblob(3000)");
+  }
+  open();
+  apply(10);  // Writes new checksums into the file that held the discarded ones.
+  open();
+  EXPECT_TRUE(can_read_all());
+}
+
+TEST_F(CheckedState, CheckpointByAnotherProcessWhileOpenIsNotDamage) {
+  SQLite::Database tool(options_.path, SQLite::OPEN_READWRITE);
+  for (const char* const how : {"PRAGMA wal_checkpoint(PASSIVE)", "PRAGMA wal_checkpoint(RESTART)"}) {
+    for (int i = 0; i < 10; ++i) {
+      ASSERT_TRUE(machine_->apply_nothing(machine_->applied().next()));
+      ASSERT_TRUE(machine_->commit());
+      tool.exec(how);
+      EXPECT_TRUE(can_read_all()) << how;
+    }
+  }
+}
+
+// After a failed sync, the kernel may drop the pages that a checkpoint wrote. An open reader keeps SQLite's
+// WAL index alive, and that index still counts the pages as checkpointed. The test simulates the loss by
+// restoring the file's earlier contents.
+TEST_F(CheckedState, RewritesPagesThatAFailedSyncLost) {
+  const auto read_file = [this] {
+    std::ifstream file(options_.path, std::ios::binary);
+    return std::string(std::istreambuf_iterator<char>(file), {});
+  };
+  const auto reader = Reader::open(options_);
+  ASSERT_TRUE(reader.has_value() && (*reader)->begin().has_value());
+  (*reader)->end();
+  const std::string before = read_file();
+  do {  // Repeat until a checkpoint has copied all of SQLite's WAL into the database.
+    ASSERT_TRUE(machine_->apply_nothing(machine_->applied().next()));
+    ASSERT_TRUE(machine_->commit());
+  } while (!machine_->checkpoint_if_due().value());
+  const Position applied = machine_->checkpointed();
+  const std::string moved = read_file();
+  ASSERT_NE(moved, before);
+  machine_.reset();
+  std::fstream(options_.path, std::ios::in | std::ios::out | std::ios::binary) << before;
+  const auto opened = StateMachine::open(options_);
+  ASSERT_TRUE(opened.has_value()) << opened.error().what;
+  EXPECT_GE((*opened)->checkpointed(), applied);
+  const std::string copy = options_.path + "-copy";
+  std::filesystem::copy_file(options_.path, copy);
+  SQLite::Database database("file:" + copy + "?immutable=1", SQLite::OPEN_READONLY | SQLite::OPEN_URI);
+  EXPECT_GE(database.execAndGet("SELECT applied FROM state").getInt64(),
+            static_cast<std::int64_t>(applied.value()));
+}
+
+TEST_F(CheckedState, WorksWhenTheChecksumFileCannotBeCreated) {
+  std::filesystem::remove(options_.path + "-sums");
+  std::filesystem::create_directory(options_.path + "-sums");
+  apply(10);
+  EXPECT_TRUE(can_read_all());
+  open();
+  apply(10);
+  EXPECT_TRUE(can_read_all());
+}
+
+}  // namespace
+}  // namespace parley::chat

@@ -1,0 +1,177 @@
+// Tests the `parley cluster` commands: which admin operation each sends, and what it prints. The commands
+// talk to a real gateway through its admin socket, and the test decides the outcome of each operation.
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <memory>
+#include <mutex>
+#include <string>
+#include <vector>
+
+#include "gateway/admin_socket.h"
+#include "gateway/gateway.h"
+#include "gateway/monitoring/metrics.h"
+#include "tests/cli/cli_runner.h"
+#include "tests/service/api.h"
+
+namespace parley::testing {
+namespace {
+
+using ::testing::AllOf;
+using ::testing::ElementsAre;
+using ::testing::HasSubstr;
+using ::testing::IsEmpty;
+
+class CliCluster : public ::testing::Test {
+ protected:
+  CliCluster() {
+    auto server =
+        gateway::Gateway::listen({.listen = {"127.0.0.1", 0}, .clients = {}, .advertise = {}, .limits = {}});
+    EXPECT_TRUE(server);
+    server_ = *std::move(server);
+    server_->serve(*api_.service, api_.node, metrics_);
+    auto admin = gateway::AdminSocket::listen(folder_.path().string(), *server_);
+    EXPECT_TRUE(admin);
+    admin_ = *std::move(admin);
+    api_.node.answer_orders([this](const node::ClusterOrder& order) {
+      const std::scoped_lock lock(mutex_);
+      orders_.push_back(order);
+      return answer_;
+    });
+  }
+
+  [[nodiscard]] CliResult run(std::vector<std::string> arguments) const {
+    arguments.insert(arguments.begin(), "cluster");
+    arguments.insert(arguments.end(), {"--data", folder_.path().string()});
+    return CliRunner("").run(arguments);
+  }
+  void answer(node::OrderOutcome outcome) {
+    const std::scoped_lock lock(mutex_);
+    answer_ = std::move(outcome);
+  }
+
+  test::Api api_;
+  TempFolder folder_;
+  gateway::Metrics metrics_{"test"};
+  std::unique_ptr<gateway::Gateway> server_;
+  std::unique_ptr<gateway::AdminSocket> admin_;
+  std::mutex mutex_;
+  std::vector<node::ClusterOrder> orders_;
+  node::OrderOutcome answer_ = node::MembersChanged{base::Position(12)};
+};
+
+TEST_F(CliCluster, SendsEachAdminOperationAndPrintsItsResult) {
+  api_.node.adjust_status([](node::NodeStatus& status) {
+    status.nodes.clear();
+    for (std::uint32_t id = 1; id <= 4; ++id) {
+      status.nodes.push_back({.id = base::NodeId(id), .healthy = true});
+    }
+  });
+  const auto added = run({"add", "4", "192.0.2.4:7701"});
+  EXPECT_EQ(added.exit_code, 0) << added.err;
+  EXPECT_EQ(added.out, "node 4 is a member now, and votes as soon as it has caught up\n");
+  const auto removed = run({"remove", "4"});
+  EXPECT_EQ(removed.exit_code, 0) << removed.err;
+  EXPECT_EQ(removed.out, "node 4 is removed; 3 nodes that vote are left, and 1 of them may fail\n");
+  const auto replaced = run({"replace", "3"});
+  EXPECT_EQ(replaced.out,
+            "the old node 3 is out; start the new one with --id 3, --join and an empty --data folder\n");
+  answer(node::LeaderChanged{base::NodeId(2), 5});
+  EXPECT_EQ(run({"transfer"}).out, "node 2 leads now\n");
+  EXPECT_EQ(run({"transfer", "2"}).exit_code, 0);
+  EXPECT_THAT(orders_,
+              ElementsAre(node::AddNode{base::NodeId(4), "192.0.2.4:7701"},
+                          node::RemoveNode{base::NodeId(4), false}, node::ReplaceNode{base::NodeId(3)},
+                          node::TransferLeadership{}, node::TransferLeadership{base::NodeId(2)}));
+}
+
+TEST_F(CliCluster, VerifyListsEachNodeAndFailsOnMismatch) {
+  const auto compared = [](const std::vector<node::Likeness>& nodes) {
+    node::StatesCompared outcome{.position = base::Position(40), .nodes = {}};
+    for (const node::Likeness likeness : nodes) {
+      outcome.nodes.push_back({base::NodeId(static_cast<std::uint32_t>(outcome.nodes.size() + 1)), likeness});
+    }
+    return outcome;
+  };
+  using enum node::Likeness;
+  answer(compared({same, same, silent}));
+  const auto well = run({"verify"});
+  EXPECT_EQ(well.exit_code, 0) << well.err;
+  EXPECT_EQ(well.out,
+            "node  position  data\n"
+            "   1        40  the same\n"
+            "   2        40  the same\n"
+            "   3         -  no answer\n");
+  answer(compared({same, differs, same}));
+  const auto ill = run({"verify"});
+  EXPECT_EQ(ill.exit_code, 1);
+  EXPECT_THAT(ill.out, HasSubstr("   2        40  DIFFERENT"));
+  EXPECT_EQ(run({"verify", "--json"}).exit_code, 1);
+  EXPECT_THAT(run({"verify", "--json"}).out, HasSubstr("\"likeness\":\"LIKENESS_DIFFERS\""));
+  answer(compared({disputed, disputed, silent}));
+  EXPECT_EQ(run({"verify"}).exit_code, 1);
+  answer(compared({not_counted, not_counted, silent}));
+  EXPECT_EQ(run({"verify"}).exit_code, 3) << "nobody knows yet";
+}
+
+TEST_F(CliCluster, ExitCodeDistinguishesRefusedUnavailableAndUnknown) {
+  answer(node::OrderRefused{node::OrderRefusal::loses_spare});
+  const auto refused = run({"remove", "3"});
+  EXPECT_EQ(refused.exit_code, 1);
+  EXPECT_THAT(refused.err, AllOf(HasSubstr("the next failure stops the cluster"), HasSubstr("--force")));
+  EXPECT_THAT(refused.out, IsEmpty());
+  answer(node::OrderRefused{node::OrderRefusal::change_in_progress});
+  EXPECT_EQ(run({"remove", "3"}).exit_code, 3);
+  answer(node::OrderUnknown{});
+  const auto unknown = run({"remove", "3", "--force"});
+  EXPECT_EQ(unknown.exit_code, 4);
+  EXPECT_THAT(unknown.err, HasSubstr("outcome unknown"));
+  EXPECT_EQ(orders_.back(), (node::ClusterOrder(node::RemoveNode{base::NodeId(3), true})));
+}
+
+TEST_F(CliCluster, JsonPrintsTheApiResponse) {
+  EXPECT_EQ(run({"add", "4", "192.0.2.4:7701", "--json"}).out, "{\"position\":\"12\"}\n");
+  answer(node::OrderRefused{node::OrderRefusal::not_member});
+  EXPECT_THAT(run({"replace", "9", "--json"}).err, HasSubstr("\"reason\":\"NOT_A_MEMBER\""));
+}
+
+TEST_F(CliCluster, StatusNeedsNoLogin) {
+  api_.node.adjust_status([](node::NodeStatus& status) {
+    status.nodes.push_back({.id = base::NodeId(7), .peer_address = "192.0.2.7:7701", .healthy = true});
+  });
+  const auto status = run({"status"});
+  EXPECT_EQ(status.exit_code, 0) << status.err;
+  EXPECT_THAT(status.out, AllOf(HasSubstr("cluster "), HasSubstr("leader")));
+  const auto table = lines_of(status.out);
+  ASSERT_EQ(table.size(), 4U);
+  EXPECT_THAT(table[3], HasSubstr("in touch, as node 1 sees it"));
+  EXPECT_EQ(table[3].find("192.0.2.7:7701"), table[1].find("peers")) << "each in its column";
+  EXPECT_THAT(run({"status", "--json"}).out, HasSubstr("\"nodeId\":1"));
+}
+
+TEST_F(CliCluster, ExplainsDataFolderWithoutRunningNode) {
+  const TempFolder empty;
+  const auto nowhere = CliRunner("").run({"cluster", "remove", "3", "--data", empty.path().string()});
+  EXPECT_EQ(nowhere.exit_code, 2);
+  EXPECT_THAT(nowhere.err, AllOf(HasSubstr("no node runs with its data in " + empty.path().string()),
+                                 HasSubstr("--data")));
+  EXPECT_EQ(CliRunner("").run({"cluster", "remove", "3", "--data", "/does/not/exist"}).exit_code, 2);
+}
+
+TEST_F(CliCluster, RejectsInvalidNodeIdsAndAddresses) {
+  for (const std::vector<std::string>& wrong : {std::vector<std::string>{"add", "4"},
+                                                {"add", "0", "192.0.2.4:7701"},
+                                                {"add", "4", "192.0.2.4"},
+                                                {"add", "4", "192.0.2.4:1,192.0.2.5:1"},
+                                                {"add", "1000001", "192.0.2.4:7701"},
+                                                {"remove"},
+                                                {"remove", "x"},
+                                                {"transfer", "0"},
+                                                {"remove", "3", "4"}}) {
+    EXPECT_EQ(run(wrong).exit_code, 2) << wrong.back();
+  }
+  EXPECT_THAT(orders_, IsEmpty());
+}
+
+}  // namespace
+}  // namespace parley::testing

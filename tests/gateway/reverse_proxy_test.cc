@@ -1,0 +1,210 @@
+// Tests a node behind a reverse proxy that uses HTTP/1.0, rewrites the Host header or serves the chat under a
+// path prefix. It also tests which addresses the gateway listens on.
+#include "base/net/web_address.h"
+#include "parley/v1/api.pb.h"
+#include "tests/gateway/gateway_fixture.h"
+
+namespace parley::test {
+namespace {
+
+using ::testing::HasSubstr;
+
+const std::string kUpstream = "127.0.0.1:8080";  // The Host header that nginx sends by default.
+const std::string kCreateEve = R"({"name":"eve","password":"password one"})";
+
+class InFront : public GatewayFixture {
+ protected:
+  // Calls CreateAccount with the headers that a proxy would forward. Status 200, or 409 when the account
+  // already exists, shows that the Host and Origin checks passed.
+  [[nodiscard]] HttpReply create(const std::string& host, const std::string& origin,
+                                 const std::string& site = {}) const {
+    Headers headers = {{"Host", host}, {"Origin", origin}};
+    if (!site.empty()) {
+      headers.emplace_back("Sec-Fetch-Site", site);
+    }
+    return post_json(kAccounts + "CreateAccount", kCreateEve, {}, headers);
+  }
+
+  static std::unique_ptr<gateway::Gateway> listen(gateway::GatewayOptions options) {
+    auto listening = gateway::Gateway::listen(std::move(options));
+    EXPECT_TRUE(listening) << (listening ? "" : listening.error());
+    return *std::move(listening);
+  }
+};
+
+TEST_F(InFront, StreamOverHttp10EndsByClosingConnection) {
+  const User alice = api_.create("alice");
+  for (const char* keep : {"", "Connection: keep-alive\r\n"}) {
+    auto connection = connect();
+    const std::string body = as_envelope("{}");
+    ASSERT_TRUE(
+        connection.send("POST " + kMessages + "Watch HTTP/1.0\r\nHost: " + kUpstream + "\r\n" + keep +
+                        "Content-Type: " + kStreamJson + "\r\nAuthorization: " + alice.authorization() +
+                        "\r\nConnect-Timeout-Ms: 2000\r\nContent-Length: " + std::to_string(body.size()) +
+                        "\r\n\r\n" + body));
+    const auto head = connection.reply_head().value_or(HttpReply{});
+    EXPECT_EQ(head.status, 200);
+    EXPECT_FALSE(head.headers.contains("transfer-encoding"));
+    EXPECT_FALSE(head.headers.contains("content-length"));
+    EXPECT_EQ(head.header("connection"), "close");
+    EXPECT_EQ(head.header("x-accel-buffering"), "no") << "nginx would wait until there is more";
+    EXPECT_THAT(head.header("cache-control"), HasSubstr("no-transform")) << "or compress it";
+    EXPECT_THAT(connection.envelope().value_or(Envelope{}).message, HasSubstr("heartbeat"));
+    const auto sent = api_.send(alice, "alice", "hello");
+    EXPECT_THAT(connection.envelope().value_or(Envelope{}).message, HasSubstr("hello"));
+    const auto end = connection.envelope().value_or(Envelope{});
+    EXPECT_EQ(end.flags, 2);
+    EXPECT_THAT(end.message, HasSubstr("deadline_exceeded"));
+    EXPECT_TRUE(connection.ends());
+  }
+}
+
+// Browsers send Sec-Fetch-Site only for pages that were loaded over TLS or from the local machine. DNS
+// rebinding cannot affect such pages, so the node trusts them without --advertise-http.
+TEST_F(InFront, HttpsOriginNeedsNoAdvertiseFlag) {
+  EXPECT_EQ(create(kUpstream, "https://chat.example.org", "same-origin").status, 200) << "nginx";
+  EXPECT_EQ(create("chat.example.org", "https://chat.example.org", "same-origin").status, 409) << "Caddy";
+  EXPECT_EQ(create("chat.backend.internal", "https://chat.example.org", "same-origin").status, 409);
+  EXPECT_EQ(create(kUpstream, "http://localhost:9000", "same-origin").status, 409);
+  EXPECT_EQ(ask("GET", "/", {{"Host", "chat.example.org"}, {"Sec-Fetch-Site", "none"}}).status, 200);
+}
+
+TEST_F(InFront, IpAddressOriginNeedsNoAdvertiseFlag) {
+  EXPECT_EQ(create(kUpstream, "http://192.0.2.7").status, 200);
+  EXPECT_EQ(create("upstream", "http://[2001:db8::7]:81").status, 409);
+  EXPECT_EQ(ask("GET", "/", {{"Host", "upstream"}}).status, 200);
+}
+
+TEST_F(InFront, ProxyMaySendAnyHostHeader) {
+  const std::string backend = "chat.backend.example";
+  EXPECT_EQ(ask("GET", "/", {{"Host", backend}, {"X-Forwarded-For", "192.0.2.9"}}).status, 200) << "Apache";
+  auto nginx = connect();
+  ASSERT_TRUE(nginx.send("GET / HTTP/1.0\r\nHost: " + backend + "\r\nConnection: close\r\n\r\n"));
+  EXPECT_EQ(nginx.reply().value_or(HttpReply{}).status, 200);
+  const auto gateway = listen({.listen = {"127.0.0.1", 0},
+                               .advertise = *base::parse_web_address("http://chat.example.org"),
+                               .limits = {}});
+  gateway->serve(*api_.service, api_.node, metrics_);
+  const auto reply =
+      HttpConnection("127.0.0.1", gateway->port())
+          .ask("POST", kAccounts + "CreateAccount",
+               {{"Host", backend}, {"Origin", "http://chat.example.org"}, {"Content-Type", kJson}}, "{}");
+  EXPECT_EQ(reply.status, 400) << "carried out, and refused for its content";
+}
+
+TEST_F(InFront, RejectsForeignHostsAndOrigins) {
+  const struct {
+    std::string host;
+    std::string origin;
+    std::string site;
+  } rows[] = {
+      {kUpstream, "http://evil.example", ""},             // A foreign name that resolves to the proxy.
+      {kUpstream, "http://evil.example", "same-origin"},  // No browser sends this over plain HTTP.
+      {kUpstream, "https://evil.example", "cross-site"},
+      {kUpstream, "https://evil.example", "same-site"},
+      {kUpstream, "https://evil.example", ""},
+      {kUpstream, "http://127.0.0.1:1", "same-site"},
+      {kUpstream, "null", "same-origin"},
+      {"evil.example", "http://evil.example", ""},
+      {"evil.example", "http://evil.example", "same-origin"},
+      {"evil.example", "http://192.0.2.7", ""},
+  };
+  for (const auto& row : rows) {
+    const auto status = create(row.host, row.origin, row.site).status;
+    EXPECT_EQ(status, row.host == kUpstream ? 403 : 421) << row.host << ' ' << row.origin << ' ' << row.site;
+  }
+  // A preflight shows that the call is cross-origin, so it is rejected whatever the origin looks like.
+  for (const char* origin : {"http://192.0.2.7", "https://evil.example"}) {
+    const auto preflight = ask("OPTIONS", kAccounts + "CreateAccount",
+                               {{"Host", kUpstream},
+                                {"Origin", origin},
+                                {"Sec-Fetch-Site", "same-origin"},
+                                {"Access-Control-Request-Method", "POST"}});
+    EXPECT_EQ(preflight.status, 403);
+    EXPECT_EQ(preflight.header("access-control-allow-origin"), "");
+  }
+  EXPECT_EQ(api_.node.writes(), 0U);
+}
+
+// Returns the value that an error message suggests for --advertise-http, or "" if it suggests none.
+std::string advised_value(const std::string& text) {
+  const std::string flag = "--advertise-http ";
+  const auto begin = text.find(flag);
+  return begin == std::string::npos
+             ? ""
+             : text.substr(begin + flag.size(),
+                           text.find_first_of(" \"", begin + flag.size()) - begin - flag.size());
+}
+
+TEST_F(InFront, AddressSuggestedByRejectionFixesTheRequest) {
+  const struct {
+    std::string host;
+    std::string origin;
+  } rows[] = {{"chat.example.org", "http://chat.example.org"},
+              {"chat.example.org:81", "http://chat.example.org:81"},
+              {kUpstream, "http://chat.example.org"},
+              {kUpstream, "https://chat.example.org:8443"}};
+  for (const auto& row : rows) {
+    const auto refusal = create(row.host, row.origin);
+    EXPECT_THAT(refusal.status, ::testing::AnyOf(403, 421));
+    const auto advised = base::parse_web_address(advised_value(refusal.body));
+    ASSERT_TRUE(advised) << refusal.body;
+    const auto gateway = listen({.listen = {"127.0.0.1", 0}, .advertise = *advised, .limits = {}});
+    gateway->serve(*api_.service, api_.node, metrics_);
+    const auto reply = HttpConnection("127.0.0.1", gateway->port())
+                           .ask("POST", kAccounts + "CreateAccount",
+                                {{"Host", row.host}, {"Origin", row.origin}, {"Content-Type", kJson}}, "{}");
+    EXPECT_EQ(reply.status, 400) << "carried out, and refused for its content";
+  }
+  EXPECT_EQ(advised_value(ask("GET", "/", {{"Host", "evil.example;reboot"}}).body), "");
+}
+
+// The node does not strip prefixes or normalise paths. Otherwise a path that the proxy blocks, such as
+// /metrics, would be reachable under another spelling.
+TEST_F(InFront, UnstrippedPathPrefixIsRejectedWithExplanation) {
+  for (const char* path : {"/chat/", "//", "//metrics", "/chat/metrics"}) {
+    const auto lost = ask("GET", path);
+    EXPECT_EQ(lost.status, 404) << path;
+    EXPECT_THAT(lost.body, HasSubstr("proxy_pass"));
+  }
+  EXPECT_EQ(post_json("/" + kAccounts + "CreateAccount", kCreateEve).status, 405);
+}
+
+bool has_ipv6() {
+  return gateway::Gateway::listen({.listen = {"::1", 0}, .advertise = {}, .limits = {}}).has_value();
+}
+
+TEST_F(InFront, ListensOnEveryAddressOfHostName) {
+  for (const char* name : {"localhost", "::"}) {
+    const auto gateway = listen({.listen = {name, 0}, .advertise = {}, .limits = {}});
+    gateway->serve(*api_.service, api_.node, metrics_);
+    EXPECT_EQ(HttpConnection("127.0.0.1", gateway->port()).ask("GET", "/healthz").status, 200) << name;
+    if (has_ipv6()) {
+      EXPECT_EQ(HttpConnection("::1", gateway->port()).ask("GET", "/healthz").status, 200) << name;
+    }
+  }
+}
+
+TEST_F(InFront, Ipv4WildcardDoesNotBindIpv6) {
+  const auto gateway = listen({.listen = {"0.0.0.0", 0}, .advertise = {}, .limits = {}});
+  gateway->serve(*api_.service, api_.node, metrics_);
+  EXPECT_EQ(HttpConnection("127.0.0.1", gateway->port()).ask("GET", "/healthz").status, 200);
+  if (has_ipv6()) {
+    EXPECT_TRUE(
+        gateway::Gateway::listen({.listen = {"::1", gateway->port()}, .advertise = {}, .limits = {}}));
+  }
+}
+
+TEST_F(InFront, ListenErrorStatesTheCause) {
+  const auto why = [](const std::string& host, std::uint16_t port) {
+    const auto listening = gateway::Gateway::listen({.listen = {host, port}, .advertise = {}, .limits = {}});
+    return listening ? "" : listening.error();
+  };
+  EXPECT_THAT(why("127.0.0.1", port()), HasSubstr("the address is in use"));
+  EXPECT_THAT(why("localhost", port()), HasSubstr("the address is in use"));
+  EXPECT_THAT(why("192.0.2.7", 0), HasSubstr("no such address"));
+  EXPECT_THAT(why("no host", 0), HasSubstr("cannot be resolved"));
+}
+
+}  // namespace
+}  // namespace parley::test

@@ -1,0 +1,424 @@
+// Tests the Applier without threads, mainly with a state that fails and is rebuilt from the log in batches.
+// No event may be published twice, and no read may report its data as fresher than it is.
+#include "node/apply/applier.h"
+
+#include <SQLiteCpp/Database.h>
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <filesystem>
+#include <numeric>
+#include <optional>
+
+#include "node/log/timestamped_entry.h"
+#include "node/requests/write_forwarding.h"
+#include "raft/codec.h"
+#include "tests/node/support/failing_vfs.h"
+#include "tests/node/support/fake_log.h"
+#include "tests/node/support/test_cluster.h"
+
+namespace parley::node::testing {
+namespace {
+
+namespace fs = std::filesystem;
+using namespace std::chrono_literals;
+using ::testing::ElementsAre;
+using ::testing::IsEmpty;
+using ::testing::Not;
+using ::testing::SizeIs;
+
+constexpr std::int64_t kTodayUnix_ms = 1'790'000'000'000;
+
+using WriteAnswer = std::optional<base::Result<chat::CommandResult>>;
+// Once the read has completed: its error reason, or "" on success.
+using ReadAnswer = std::optional<std::string>;
+
+// Records the Applier's output, and serves a log that the test has filled. It fails the test if positions are
+// published out of order, which would make the real EventRing abort the process.
+class HandOutlet final : public ApplyOutlet {
+ public:
+  explicit HandOutlet(const ApplyProgress& of) : progress(of) {}
+  void answer(WriteResults results) override { finish(results); }
+  void reply(const RemoteWriter&, chat::CommandResult) override {}
+  void replied() override {}
+  void give_back(std::vector<PendingWritePtr> writes, std::vector<RemoteWriter>) override {
+    std::ranges::move(writes, std::back_inserter(given_back));
+  }
+  void publish(base::Position applied, std::vector<chat::SharedEvent> events) override {
+    EXPECT_GT(applied, told);
+    readable_before_told = readable_before_told || progress.committed > told.value();
+    for (const chat::SharedEvent& event : events) {
+      EXPECT_GT(event->position, told) << "given out twice";
+      EXPECT_LE(event->position, applied);
+      event_positions.push_back(event->position.value());
+    }
+    told = applied;
+  }
+  void skip_to(base::Position applied) override {
+    EXPECT_GE(applied, told) << "the ring of events never goes back";
+    told = applied;
+  }
+  void read(PendingRead read) override { reads.push_back(std::move(read)); }
+  void cannot_apply(const ApplyTrouble& cannot) override { trouble = cannot.why; }
+  void copied(const StateCopied&) override {}
+  void counted(const chat::CountedState& state) override { counts.push_back(state); }
+  [[nodiscard]] std::expected<std::vector<raft::Entry>, std::string> read_log(base::Position first) override {
+    ++log_reads;
+    if (first.value() > log_fails_after) {
+      return std::unexpected("the log cannot be read now");
+    }
+    const auto begin = log.begin() + static_cast<std::ptrdiff_t>(std::min(first.value() - 1, log.size()));
+    const auto count = std::min(portion, log.end() - begin);
+    return std::vector<raft::Entry>(begin, begin + count);
+  }
+  [[nodiscard]] base::ClusterId cluster_id() const override { return cluster; }
+
+  const ApplyProgress& progress;
+  base::ClusterId cluster;
+  std::vector<raft::Entry> log;
+  std::ptrdiff_t portion = 1'000;  // The most entries that one read_log() call returns.
+  std::uint64_t log_fails_after = UINT64_MAX;
+  int log_reads = 0;
+  std::string trouble;
+  base::Position told;  // All events up to this position have been published.
+  bool readable_before_told = false;
+  std::vector<std::uint64_t> event_positions;
+  std::vector<chat::CountedState> counts;
+  std::vector<PendingRead> reads;
+  std::vector<PendingWritePtr> given_back;
+};
+
+class ApplierTest : public ::testing::Test {
+ protected:
+  // Fills the log. Entry 1 bootstraps the cluster, and entry 2 creates the account "anna". Each later entry
+  // is a message from her, and produces one event.
+  ApplierTest() {
+    raft::Founding founding;
+    founding.configuration.voters = {member(1)};
+    founding.cluster_id.bytes.fill(7);
+    founding.state_seed = std::string(32, 's');
+    outlet_.cluster = founding.cluster_id;
+    outlet_.log.push_back(
+        {base::Position(1), raft::Term(1), raft::EntryKind::founding, base::Payload(raft::encode(founding))});
+    append(chat::CreateAccount{
+        .request = request(), .name = "anna", .password_hash = "$argon2id$fake", .session = session_of(1)});
+    while (outlet_.log.size() < kEntries) {
+      append(chat::SendMessage{.request = request(),
+                               .authority = {chat::AccountId(2), session_of(1)},
+                               .recipient = "anna",
+                               .recipient_id = chat::AccountId(2),
+                               .body = "hello"});
+    }
+  }
+
+  void append(const chat::Command& command) {
+    outlet_.log.push_back({base::Position(outlet_.log.size() + 1), raft::Term(1), raft::EntryKind::command,
+                           make_stamped_entry({.cluster_time_ms = 1'000, .wall_unix_ms = kTodayUnix_ms},
+                                              chat::encode(command))});
+  }
+  [[nodiscard]] chat::RequestKey request() {
+    ++requests_;
+    return {.id = base::make_request_id(kTodayUnix_ms, {0, 0, 0, 0, 0, 0, 0, 0, 0, requests_}),
+            .content_digest = requests_};
+  }
+
+  // Creates an Applier that expects the entry after `received` next. If `has_state` is false, it starts as if
+  // the state could not be opened.
+  void start(bool has_state, std::uint64_t received) {
+    std::unique_ptr<chat::StateMachine> state;
+    if (has_state) {
+      auto opened = chat::StateMachine::open(options_);
+      ASSERT_TRUE(opened.has_value()) << opened.error().what;
+      state = std::move(*opened);
+    }
+    outlet_.told = base::Position(received);
+    // The delay exceeds the second by which commit() advances the time. Otherwise commit() would at once
+    // reopen a state that has just failed.
+    limits_.reopen_after = std::chrono::seconds(10);
+    applier_.emplace(std::move(state), "it is not there", file_, limits_, base::Position(received), outlet_,
+                     progress_, freshness_, std::chrono::steady_clock::now());
+  }
+  void apply(std::uint64_t first, std::uint64_t last, Writer writer = {}) {
+    std::vector<ApplyItem> items;
+    for (std::uint64_t position = first; position <= last; ++position) {
+      items.push_back({outlet_.log.at(position - 1), {}});
+    }
+    items.back().writer = std::move(writer);
+    applier_->apply(std::move(items), std::chrono::steady_clock::now());
+  }
+  // Advances the time far enough that the Applier commits its open transaction.
+  void commit() { applier_->idle(std::chrono::steady_clock::now() + std::chrono::seconds(1)); }
+  void reopen() { applier_->idle(std::chrono::steady_clock::now() + std::chrono::hours(1)); }
+  void idle() { applier_->idle(std::chrono::steady_clock::now()); }
+  // Applies these entries, which publishes their events, and then makes the SQLite commit fail.
+  void break_at(std::uint64_t first, std::uint64_t last) {
+    disk_.set_full(true);
+    apply(first, last);
+    commit();
+    disk_.set_full(false);
+    ASSERT_THAT(outlet_.trouble, Not(IsEmpty()));
+  }
+  // Makes the Applier reopen the state and rebuild it up to `position`, after which reading the log fails.
+  void make_again_and_fail_after(std::uint64_t position) {
+    outlet_.portion = static_cast<std::ptrdiff_t>(position);
+    outlet_.log_fails_after = position;
+    reopen();
+    idle();
+    outlet_.log_fails_after = UINT64_MAX;
+    ASSERT_EQ(outlet_.trouble, "the log cannot be read now");
+  }
+  void move_state(const std::string& from, const std::string& to) const {
+    for (const char* suffix : {"", "-wal", "-shm"}) {
+      if (fs::exists(from + suffix)) {
+        fs::rename(from + suffix, to + suffix);
+      }
+    }
+  }
+  [[nodiscard]] static PendingWritePtr make_write(const std::shared_ptr<WriteAnswer>& answer) {
+    auto write = std::make_unique<PendingWrite>();
+    write->attempts.begin();
+    write->done = [answer](base::Result<chat::CommandResult> result) { *answer = std::move(result); };
+    return write;
+  }
+  [[nodiscard]] static PendingRead make_read(ReadMode mode, std::shared_ptr<ReadAnswer> answer) {
+    return {
+        .mode = mode,
+        .deadline = std::chrono::steady_clock::now() + std::chrono::minutes(10),
+        .done = [answer = std::move(answer)](const base::Result<chat::Reader*>& reader,
+                                             const AsOf&) { *answer = reader ? "" : reader.error().reason; },
+        .place = {}};
+  }
+  // Submits a stale read, and returns the position that its read snapshot must have reached.
+  [[nodiscard]] std::uint64_t stale_read_needs() {
+    applier_->serve_stale(make_read(ReadMode::stale, std::make_shared<ReadAnswer>()),
+                          std::chrono::steady_clock::now());
+    return outlet_.reads.back().needs.value();
+  }
+
+  static constexpr std::size_t kEntries = 110;
+
+  std::uint8_t requests_ = 0;
+  TemporaryFolder folder_;
+  FailingVfs disk_{"applier-test"};
+  const std::string path_ = folder_.path() + "/state.db";
+  const chat::StateOptions options_{.path = path_, .vfs = disk_.name()};
+  StateFile file_{options_};
+  ApplyLimits limits_{.commit_after = std::chrono::milliseconds(0)};
+  ApplyProgress progress_;
+  HandOutlet outlet_{progress_};
+  Freshness freshness_{[] { return BootTime(); }};
+  std::optional<Applier> applier_;
+};
+
+// Rebuilding a state from an empty file can take minutes. Stale reads, new entries and a shutdown that arrive
+// in the meantime must not wait for more than one batch of the replay.
+TEST_F(ApplierTest, ReplaysLogInBatchesAndHandlesRequestsInBetween) {
+  ASSERT_NO_FATAL_FAILURE(start(false, 60));
+  outlet_.portion = 10;
+  reopen();
+  EXPECT_EQ(outlet_.log_reads, 1) << "and then it is somebody else's turn";
+  EXPECT_THAT(outlet_.trouble, Not(IsEmpty()));
+  const SteadyTime now = std::chrono::steady_clock::now();
+  EXPECT_LE(applier_->next_wakeup(now), now) << "it goes on at once";
+  EXPECT_EQ(stale_read_needs(), 10U);
+  const auto given_back = std::make_shared<WriteAnswer>();
+  apply(61, 61, make_write(given_back));
+  ASSERT_THAT(outlet_.given_back, SizeIs(1)) << "asked for again where somebody can apply it";
+  EXPECT_TRUE(outlet_.given_back.front()->attempts.may_have_happened());
+  const auto barrier = std::make_shared<ReadAnswer>();
+  ReadyReads ready{.position = base::Position(5), .asked_at = {}, .reads = {}};
+  ready.reads.push_back(make_read(ReadMode::linearizable, barrier));
+  applier_->serve(std::move(ready), std::chrono::steady_clock::now());
+  EXPECT_EQ(*barrier, "STATE_FAILED");
+
+  int portions = 1;
+  while (!outlet_.trouble.empty() && portions < 100) {
+    idle();
+    ++portions;
+    EXPECT_EQ(outlet_.log_reads, portions);
+  }
+  EXPECT_EQ(portions, 7) << "61 entries, of which one came meanwhile";
+  EXPECT_EQ(progress_.applied, 61U);
+  EXPECT_EQ(progress_.committed, 61U);
+  const auto answer = std::make_shared<WriteAnswer>();
+  apply(62, 62, make_write(answer));
+  ASSERT_TRUE(answer->has_value() && (*answer)->has_value()) << "entries are run as they come again";
+  EXPECT_EQ((**answer)->position, base::Position(62));
+  EXPECT_FALSE(given_back->has_value());
+  EXPECT_THAT(outlet_.event_positions, ElementsAre(61, 62)) << "those before this life are not told";
+}
+
+TEST_F(ApplierTest, ShutdownDoesNotWaitForReplayToFinish) {
+  ASSERT_NO_FATAL_FAILURE(start(false, 100));
+  outlet_.portion = 10;
+  reopen();
+  applier_->stop();
+  EXPECT_EQ(outlet_.log_reads, 1);
+  applier_.reset();
+  const auto left = chat::StateMachine::open(options_);
+  ASSERT_TRUE(left.has_value()) << left.error().what;
+  EXPECT_EQ((*left)->applied(), base::Position(10)) << "the next life goes on from there";
+}
+
+// A transaction writes each changed page only once, so long transactions are cheaper. Only reads need an
+// early commit.
+TEST_F(ApplierTest, KeepsTransactionOpenUntilTimeLimitOrRead) {
+  limits_.commit_after = 1s;
+  ASSERT_NO_FATAL_FAILURE(start(true, 0));
+  const SteadyTime now = std::chrono::steady_clock::now();
+  const auto apply_one = [&](std::uint64_t position) {
+    std::vector<ApplyItem> items;
+    items.push_back({outlet_.log.at(position - 1), {}});
+    applier_->apply(std::move(items), now);
+    applier_->idle(now + 500ms);
+  };
+  for (std::uint64_t position = 1; position <= 10; ++position) {
+    apply_one(position);
+  }
+  EXPECT_EQ(progress_.applied, 10U);
+  EXPECT_EQ(progress_.committed, 0U);
+  applier_->idle(now + 1s);
+  EXPECT_EQ(progress_.committed, 10U);
+  apply_one(11);
+  EXPECT_EQ(stale_read_needs(), 11U) << "somebody reads";
+}
+
+// The state has reached entry 100, and the age of stale reads refers to that position. The state is then
+// lost, and rebuilt only up to entry 60. A stale read of it would wrongly report the age of entry 100, so the
+// read must still require position 100.
+TEST_F(ApplierTest, StaleReadOfRebuiltStateRequiresPreviouslyCommittedPosition) {
+  ASSERT_NO_FATAL_FAILURE(start(true, 0));
+  apply(1, 100);
+  commit();
+  ASSERT_EQ(progress_.committed, 100U);
+  ASSERT_NO_FATAL_FAILURE(break_at(101, 101));
+  EXPECT_EQ(stale_read_needs(), 100U) << "the file has that";
+  move_state(path_, path_ + ".away");
+  ASSERT_NO_FATAL_FAILURE(make_again_and_fail_after(60));
+  EXPECT_EQ(stale_read_needs(), 100U);
+  reopen();
+  EXPECT_THAT(outlet_.trouble, IsEmpty());
+  EXPECT_EQ(stale_read_needs(), 101U);
+}
+
+// 1. Entries 96 to 100 are published, but are lost from the state because the commit fails.
+// 2. A new state is rebuilt in its place, but fails at entry 60.
+// 3. The first file is put back. The Applier must replay entries 96 to 100 without publishing them again, and
+//    must publish entry 101, which arrived in the meantime.
+TEST_F(ApplierTest, RestoredStateCatchesUpWithoutPublishingEventsTwice) {
+  ASSERT_NO_FATAL_FAILURE(start(true, 0));
+  apply(1, 95);
+  commit();
+  ASSERT_NO_FATAL_FAILURE(break_at(96, 100));
+  ASSERT_EQ(outlet_.told, base::Position(100));
+  move_state(path_, path_ + ".away");
+  ASSERT_NO_FATAL_FAILURE(make_again_and_fail_after(60));
+  move_state(path_, path_ + ".second");
+  move_state(path_ + ".away", path_);
+  apply(101, 101);
+  reopen();
+  EXPECT_THAT(outlet_.trouble, IsEmpty());
+  EXPECT_EQ(progress_.committed, 101U);
+  EXPECT_EQ(outlet_.told, base::Position(101));
+  apply(102, 102);
+  std::vector<std::uint64_t> each_once(100);
+  std::iota(each_once.begin(), each_once.end(), 3);
+  EXPECT_EQ(outlet_.event_positions, each_once);
+}
+
+// A transaction can reach its entry limit in the middle of a batch. Suppose that it holds a logout, followed
+// by a message to that account. If the commit came before the events were published, a watch could replay the
+// message from the state without knowing that its session had ended.
+TEST_F(ApplierTest, PublishesEventsBeforeCommittingFullTransaction) {
+  limits_.commit_entries = 8;
+  ASSERT_NO_FATAL_FAILURE(start(true, 0));
+  apply(1, 100);
+  EXPECT_EQ(progress_.committed, 96U);
+  EXPECT_EQ(outlet_.told, base::Position(100));
+  EXPECT_FALSE(outlet_.readable_before_told);
+}
+
+TEST_F(ApplierTest, RejectsExpiredStaleRead) {
+  ASSERT_NO_FATAL_FAILURE(start(true, 0));
+  apply(1, 3);
+  const auto answer = std::make_shared<ReadAnswer>();
+  PendingRead read = make_read(ReadMode::stale, answer);
+  const SteadyTime deadline = read.deadline;
+  applier_->serve_stale(std::move(read), deadline);
+  EXPECT_EQ(*answer, "DEADLINE_EXCEEDED");
+  EXPECT_THAT(outlet_.reads, IsEmpty());
+}
+
+// A state that was installed from a snapshot can be ahead of the entries that arrive. The Applier has no
+// result for an entry that the state already contains, so it returns the write to be retried.
+TEST_F(ApplierTest, ReturnsWriteWhoseEntryIsAlreadyInState) {
+  ASSERT_NO_FATAL_FAILURE(start(true, 0));
+  apply(1, 10);
+  applier_->stop();
+  applier_.reset();
+  ASSERT_NO_FATAL_FAILURE(start(true, 5));
+  const auto answer = std::make_shared<WriteAnswer>();
+  apply(6, 6, make_write(answer));
+  EXPECT_THAT(outlet_.given_back, SizeIs(1));
+}
+
+// A comparison of state hashes finds that this node's state has diverged. The Applier must not reopen that
+// state. Once another state has replaced it, a repeated verdict about the old state must not affect the new
+// one.
+TEST_F(ApplierTest, DivergedStateStaysUnusedUntilReplaced) {
+  append(chat::CompareStates{});
+  ASSERT_NO_FATAL_FAILURE(start(true, 0));
+  apply(1, kEntries + 1);
+  for (int i = 0; i < 10 && outlet_.counts.empty(); ++i) {
+    commit();
+  }
+  ASSERT_THAT(outlet_.counts, SizeIs(1));
+  const base::Position position = outlet_.counts.front().position;
+  EXPECT_EQ(position.value(), kEntries + 1);
+  applier_->give_up_state(position, std::chrono::steady_clock::now());
+  EXPECT_THAT(outlet_.trouble, Not(IsEmpty()));
+  reopen();
+  EXPECT_THAT(outlet_.trouble, Not(IsEmpty()));
+  applier_->change_state({.file = "state-2.db", .position = {}}, std::chrono::steady_clock::now());
+  idle();
+  EXPECT_THAT(outlet_.trouble, IsEmpty());
+  applier_->give_up_state(position, std::chrono::steady_clock::now());
+  EXPECT_THAT(outlet_.trouble, IsEmpty());
+}
+
+// An older release applies entries without maintaining the state hash. Resetting `hash_position` imitates
+// that.
+TEST_F(ApplierTest, RecomputesStateHashAfterOlderReleaseWroteState) {
+  const auto live = [this](std::uint64_t first, std::uint64_t last) {
+    ASSERT_NO_FATAL_FAILURE(start(true, first - 1));
+    idle();
+    apply(first, last);
+    applier_->stop();
+    applier_.reset();
+  };
+  ASSERT_NO_FATAL_FAILURE(live(1, 100));
+  SQLite::Database(path_, SQLite::OPEN_READWRITE).exec("UPDATE state SET hash_position = 0");
+  EXPECT_FALSE((*chat::StateMachine::open(options_))->hash().has_value());
+  ASSERT_NO_FATAL_FAILURE(live(101, 110));
+  EXPECT_TRUE((*chat::StateMachine::open(options_))->hash().has_value());
+}
+
+// A probe is a read barrier without reads, which only updates the age of stale reads. Probes 2 and 3 are
+// dropped here, so applying entry 3 does not update the age.
+TEST_F(ApplierTest, KeepsOnlyOldestAndNewestProbeWhileStateLags) {
+  ASSERT_NO_FATAL_FAILURE(start(true, 0));
+  for (int probe = 1; probe <= 4; ++probe) {
+    applier_->serve({.position = base::Position(static_cast<std::uint64_t>(probe)),
+                     .asked_at = BootTime(std::chrono::seconds(probe)),
+                     .reads = {}},
+                    std::chrono::steady_clock::now());
+  }
+  for (const auto& [applied, known] : {std::pair(1, 1), {3, 1}, {4, 4}}) {
+    apply(outlet_.told.value() + 1, static_cast<std::uint64_t>(applied));
+    commit();
+    EXPECT_EQ(freshness_.asked_at(), BootTime(std::chrono::seconds(known))) << applied;
+  }
+}
+
+}  // namespace
+}  // namespace parley::node::testing

@@ -1,0 +1,170 @@
+// Runs the blob, search and backup threads concurrently with all other threads, also while nodes are wiped
+// and restarted. The main purpose is to let ThreadSanitizer check these threads.
+#include <gtest/gtest.h>
+
+#include <future>
+#include <thread>
+
+#include "backup/backup_format.h"
+#include "blobs/store.h"
+#include "tests/node/support/test_cluster.h"
+#include "tests/support/wait_until.h"
+
+namespace parley::node::testing {
+namespace {
+
+using parley::testing::wait_until;
+
+Deadline in_a_while() { return std::chrono::steady_clock::now() + std::chrono::seconds(10); }
+
+// Repeats the asynchronous operation `start(done)` until it succeeds, and returns its value.
+template <class T>
+T patiently(const auto& ask) {
+  base::Result<T> answer;
+  const bool is_answered = wait_until([&] {
+    std::promise<base::Result<T>> promise;
+    auto future = promise.get_future();
+    ask([promise = std::move(promise)](base::Result<T> result) mutable {
+      promise.set_value(std::move(result));
+    });
+    answer = future.get();
+    return answer.has_value();
+  });
+  EXPECT_TRUE(is_answered) << answer.error().message;
+  return std::move(answer).value();
+}
+
+// Unpacks a backup as it arrives, and passes the summary of its contents to `done`.
+class CheckedBackup final : public BackupSink {
+ public:
+  explicit CheckedBackup(std::move_only_function<void(base::Result<backup::Contents>)> done)
+      : done_(std::move(done)) {}
+
+  bool is_behind() override { return false; }
+  bool on_piece(std::string bytes, base::Position, bool) override {
+    return unpacker_.take(bytes).has_value();
+  }
+  void on_end(const base::Result<void>& end) override {
+    end ? done_(unpacker_.finish().value()) : done_(std::unexpected(end.error()));
+  }
+
+ private:
+  std::move_only_function<void(base::Result<backup::Contents>)> done_;
+  backup::Unpacker unpacker_{[](auto&&...) { return backup::Done(); }};
+};
+
+class Files : public ::testing::Test {
+ protected:
+  void SetUp() override {
+    cluster_.start_all();
+    static_cast<void>(cluster_.wait_for_leader());
+    cluster_.wait_until_equal();
+    anna_ = cluster_.make_user(1, "anna");
+    ASSERT_TRUE(
+        wait_until([&] { return cluster_.node(1).status().newest_common_command == chat::kNewestCommand; }));
+  }
+
+  static blobs::Blob blob_of(const std::string& name) { return blobs::make_blob("the bytes of " + name); }
+
+  base::Position write(std::uint32_t through, const chat::Command& command) {
+    const auto result = patiently<chat::CommandResult>(
+        [&](auto done) { cluster_.node(through).write(command, in_a_while(), std::move(done)); });
+    EXPECT_EQ(result.verdict, chat::Verdict::done);
+    return result.position;
+  }
+
+  // Uploads a file with one chunk in the same steps as the service layer (rule 20), and sends it in a
+  // message.
+  chat::FileId send(std::uint32_t through, const std::string& name) {
+    const blobs::Blob blob = blob_of(name);
+    const chat::Authority anna{anna_.account, anna_.session};
+    const auto size_bytes = static_cast<std::uint32_t>(blob.data.size_bytes());
+    const chat::FileId file(
+        write(through, chat::CreateFile{cluster_.new_request(), anna, {name, "text/plain", size_bytes}})
+            .value());
+    write(through, chat::NoteChunk{anna, file, chat::ChunkNumber(1), size_bytes, blob.hash, false});
+    patiently<void>(
+        [&](auto done) { cluster_.node(through).blobs().put(blob, in_a_while(), std::move(done)); });
+    write(through, chat::NoteChunk{anna, file, chat::ChunkNumber(1), size_bytes, blob.hash, true});
+    chat::SendMessage message = cluster_.message(anna_, anna_, "attached");
+    message.files = {file};
+    write(through, message);
+    return file;
+  }
+
+  // Expects that node `id` can read the file's blob, and that a search there finds the file by its name.
+  void expect_at(std::uint32_t id, const std::string& name) {
+    const blobs::Blob blob = blob_of(name);
+    EXPECT_EQ(patiently<base::Payload>([&](auto done) {
+                cluster_.node(id).blobs().get(blob.hash, in_a_while(), std::move(done));
+              }),
+              blob.data);
+    EXPECT_TRUE(wait_until([&] {
+      return patiently<Found>([&](auto done) {
+               cluster_.node(id).search(
+                   {anna_.session, chat::parse_search(name, 0).value(), {}, in_a_while(), std::move(done)});
+             }).hits.items.size() == 1;
+    })) << name;
+  }
+
+  backup::Contents back_up(std::uint32_t id) {
+    return patiently<backup::Contents>(
+        [&](auto done) { cluster_.node(id).back_up(std::make_shared<CheckedBackup>(std::move(done))); });
+  }
+
+  // Returns whether every node reports that it should have `count` blobs, and that none of them is missing.
+  bool do_all_keep(std::uint64_t count) {
+    const base::Position position = write(1, cluster_.message(anna_, anna_, "now"));
+    const auto reports = patiently<blobs::Reports>(
+        [&](auto done) { cluster_.node(1).blobs().survey(position, in_a_while(), std::move(done)); });
+    return std::ranges::count_if(reports, [&](const auto& of_node) {
+             const blobs::Report report = of_node.second.value_or(blobs::Report());
+             return report.is_finished && report.blobs == count && report.lacking == 0;
+           }) == cluster_.size();
+  }
+
+  TestCluster cluster_{3, [](ReplicaOptions& options) { options.has_search = true; }};
+  TestUser anna_;
+};
+
+TEST_F(Files, UploadsSearchesAndBackupsRunConcurrently) {
+  constexpr std::uint32_t kEach = 8;
+  {
+    std::vector<std::jthread> people;
+    for (std::uint32_t id = 1; id <= 3; ++id) {
+      people.emplace_back([this, id] {
+        for (std::uint32_t number = 0; number < kEach; ++number) {
+          const std::string name = "file" + std::to_string(100 * id + number);
+          send(id, name);
+          expect_at(id % 3 + 1, name);
+          const backup::Contents contents = back_up(id);
+          EXPECT_GT(contents.blobs, number);
+          EXPECT_EQ(contents.lacking_blobs, 0U);
+        }
+      });
+    }
+  }
+  EXPECT_TRUE(wait_until([&] { return do_all_keep(3UL * kEach); }));
+}
+
+TEST_F(Files, RepeatedlyWipedNodeFetchesAllBlobs) {
+  constexpr std::uint32_t kKept = 4;
+  for (std::uint32_t number = 0; number < kKept; ++number) {
+    send(1, "kept" + std::to_string(number));
+    const chat::FileId file = send(2, "gone" + std::to_string(number));
+    write(1, chat::DeleteFile{cluster_.new_request(), {anna_.account, anna_.session}, file});
+    cluster_.kill(3);
+    cluster_.wipe(3);
+    cluster_.start(3);
+  }
+  EXPECT_TRUE(wait_until([&] { return do_all_keep(kKept); }));
+  cluster_.wait_until_equal();
+  cluster_.stop(1);
+  cluster_.stop(2);
+  for (std::uint32_t number = 0; number < kKept; ++number) {
+    expect_at(3, "kept" + std::to_string(number));
+  }
+}
+
+}  // namespace
+}  // namespace parley::node::testing

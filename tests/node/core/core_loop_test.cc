@@ -1,0 +1,606 @@
+// Tests CoreLoop without threads or a clock. Each test passes in the events and the time, and controls the
+// rest of the node through FakePorts.
+#include "node/core/core_loop.h"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include "node/log/timestamped_entry.h"
+#include "raft/codec.h"
+#include "tests/node/support/fake_log.h"
+
+namespace parley::node::testing {
+namespace {
+
+using ::testing::Contains;
+using ::testing::IsEmpty;
+using ::testing::Not;
+using ::testing::Pair;
+using ::testing::SizeIs;
+
+// Records what the core loop does. While `has_links` is false, sending to a peer fails.
+class FakePorts final : public CorePorts {
+ public:
+  [[nodiscard]] bool send(base::NodeId to, PeerMessage message) override {
+    if (!has_links) {
+      return false;
+    }
+    if (std::holds_alternative<FoundingOffer>(message)) {
+      offered.push_back(to);
+    }
+    if (const auto* report = std::get_if<StateReport>(&message)) {
+      reported.emplace_back(to.value(), report->asks);
+    }
+    if (const auto* join = std::get_if<JoinRequest>(&message)) {
+      told_of.emplace_back(join->of.self.id.value(), to.value());
+    }
+    return true;
+  }
+  void flush() override {}
+  [[nodiscard]] bool store(raft::StorageBatch& batch) override {
+    if (!disk_has_room) {
+      ++refused;
+      return false;
+    }
+    last_batch = batch.number;
+    stored.push_back(std::move(batch));
+    return true;
+  }
+  [[nodiscard]] bool fetch(raft::FetchRequest& /*request*/) override { return true; }
+  [[nodiscard]] bool compact(const raft::CompactionPoint& point) override {
+    compacted = point.index;
+    return true;
+  }
+  [[nodiscard]] raft::Index last_before_newest(std::uint64_t /*size_bytes*/) override { return too_old; }
+  [[nodiscard]] bool work_on_snapshot(SnapshotJob& /*job*/) override { return true; }
+  [[nodiscard]] bool copy_state(std::uint64_t /*id*/, const std::string& /*file*/) override { return true; }
+  [[nodiscard]] bool give_up_state(base::Position counted_at) override {
+    given_up.push_back(counted_at);
+    return true;
+  }
+  [[nodiscard]] bool is_watched() const override { return has_watches; }
+  [[nodiscard]] bool serve_call(const raft::Member&, ForwardCall&) override { return false; }
+  [[nodiscard]] bool apply(ApplyBatch& batch) override {
+    if (!apply_has_room) {
+      ++refused;
+      return false;
+    }
+    for (ApplyItem& item : batch.items) {
+      applied.push_back(std::move(item));
+    }
+    for (ReadyReads& ready : batch.ready) {
+      answered_reads += ready.reads.size();
+    }
+    return true;
+  }
+  void founded(const raft::Founding& /*record*/) override { is_founded = true; }
+  void removed() override {}
+  void begin_anew() override {}
+  [[nodiscard]] bool remember(const std::vector<raft::StoredPlace>&) override { return true; }
+  void set_peers(std::vector<PeerAddresses> /*peers*/) override {}
+  void ask_nodes() override {}
+  void publish(NodeStatus said, std::int64_t /*wall_unix_ms*/, SteadyTime /*at*/) override {
+    status = std::move(said);
+  }
+  [[nodiscard]] std::int64_t wall_unix_ms() override { return 1'700'000'000'000; }
+  [[nodiscard]] BootTime boot_time() override { return BootTime(std::chrono::hours(2)); }
+  [[nodiscard]] FoundingSecrets make_secrets() override {
+    base::ClusterId cluster_id;
+    cluster_id.bytes.fill(7);
+    return {.cluster_id = cluster_id, .state_seed = std::string(32, 's')};
+  }
+
+  bool has_links = false;
+  bool is_founded = false;
+  bool disk_has_room = true;
+  bool apply_has_room = true;
+  bool has_watches = false;
+  int refused = 0;
+  std::uint64_t last_batch = 0;
+  std::vector<raft::StorageBatch> stored;
+  std::vector<ApplyItem> applied;
+  std::size_t answered_reads = 0;
+  std::vector<base::NodeId> offered;
+  // Pairs of the joining node's id and the id of the node to which its request was forwarded.
+  std::vector<std::pair<std::uint32_t, std::uint32_t>> told_of;
+  raft::Index too_old;  // The index up to which the log's retention limits allow compaction.
+  raft::Index compacted;
+  std::vector<base::Position> given_up;
+  // For each state hash sent: the recipient's id, and whether its hash was requested in return.
+  std::vector<std::pair<std::uint32_t, bool>> reported;
+  NodeStatus status;
+};
+
+class CoreLoopTest : public ::testing::Test {
+ protected:
+  [[nodiscard]] static std::vector<ListedNode> list() {
+    return {{base::NodeId(1), "a:1"}, {base::NodeId(2), "b:1"}, {base::NodeId(3), "c:1"}};
+  }
+  [[nodiscard]] static CoreEvent hello_of(std::uint32_t id) {
+    return HelloHeard{.hello = {.cluster_id = {},
+                                .self = member(id),
+                                .peer_address = "x:1",
+                                .founders = list(),
+                                .peer_protocol = kPeerProtocol},
+                      .is_admitted = true};
+  }
+  // Returns a message from node `id` as the leader of `term`. The default is a heartbeat.
+  [[nodiscard]] static CoreEvent word_of_leader(std::uint32_t id, std::uint64_t term,
+                                                raft::MessageBody body = raft::HeartbeatRequest{}) {
+    PeerSaid said{.from = member(id), .messages = {}, .place = {}};
+    said.messages.emplace_back(RaftMessage{
+        .message = {.from = member(id), .to = member(1), .term = raft::Term(term), .body = std::move(body)}});
+    return said;
+  }
+  void turn(std::deque<CoreEvent> events = {}) {
+    now_ += std::chrono::milliseconds(20);  // One tick per iteration.
+    loop_.turn(std::move(events), now_);
+  }
+  void found_cluster() {
+    std::deque<CoreEvent> heard;
+    heard.push_back(hello_of(2));
+    heard.push_back(hello_of(3));
+    turn(std::move(heard));
+    ASSERT_NE(ports_.last_batch, 0U) << "entry 1 is to be stored";
+    std::deque<CoreEvent> stored;
+    stored.emplace_back(Persisted{ports_.last_batch});
+    turn(std::move(stored));
+    ASSERT_TRUE(ports_.is_founded);
+  }
+
+  SteadyTime now_{std::chrono::hours(1)};
+  FakePorts ports_;
+  Admission admission_{member(1), list(), {}, {}};
+  ApplyProgress progress_;
+  CoreLoop loop_{raft::Core({.self = member(1), .seed = 1}, {}, {}),
+                 std::nullopt,
+                 {},
+                 {.listed = list(),
+                  .addresses = {.node = base::NodeId(1), .incarnation = base::Incarnation(1)},
+                  .writes = {},
+                  .reads = {}},
+                 ports_,
+                 admission_,
+                 progress_,
+                 std::make_shared<Places>(10),
+                 now_};
+};
+
+// A peer sends its Hello only once, and the Hello can arrive just before the link to that peer accepts
+// messages. If entry 1 is offered in that interval, the offer must be repeated. Otherwise the cluster would
+// never get a leader.
+TEST_F(CoreLoopTest, RetriesBootstrapOfferUntilLinkAcceptsIt) {
+  found_cluster();
+  turn();
+  turn();
+  ASSERT_THAT(ports_.offered, IsEmpty());
+  ports_.has_links = true;
+  turn();
+  EXPECT_THAT(ports_.offered, Contains(base::NodeId(2)));
+  EXPECT_THAT(ports_.offered, Contains(base::NodeId(3)));
+  const auto once = ports_.offered;
+  turn();
+  EXPECT_EQ(ports_.offered, once);
+}
+
+// Node 4 has an empty log and has reached only this node, which must forward its join request to the leader.
+// Nodes 2 and 3 sent their Hellos before the bootstrap, and may never send another.
+TEST_F(CoreLoopTest, ForwardsJoinRequestToEachNewLeader) {
+  found_cluster();
+  ports_.has_links = true;
+  std::deque<CoreEvent> events;
+  events.push_back(word_of_leader(2, 5));
+  events.emplace_back(HelloHeard{.hello = {.self = member(4), .peer_address = "d:1"}, .is_admitted = false});
+  turn(std::move(events));
+  ASSERT_THAT(ports_.told_of, Contains(Pair(4U, 2U)));
+  // Node 4 becomes a learner and sends no further Hello. Node 3 then becomes the leader, and does not know
+  // node 4's address.
+  const raft::Configuration members{.voters = {member(1), member(2), member(3)}, .learners = {member(4)}};
+  events.clear();
+  events.push_back(
+      word_of_leader(2, 5,
+                     raft::AppendRequest{.prev_index = raft::Index(1),
+                                         .prev_term = raft::Term(1),
+                                         .entries = {{.index = raft::Index(2),
+                                                      .term = raft::Term(5),
+                                                      .kind = raft::EntryKind::configuration,
+                                                      .data = base::Payload(encode(members))}}}));
+  turn(std::move(events));
+  now_ += std::chrono::minutes(1);
+  turn();
+  ports_.told_of.clear();
+  events.clear();
+  events.push_back(word_of_leader(3, 6));
+  now_ += std::chrono::seconds(1);
+  turn(std::move(events));
+  EXPECT_THAT(ports_.told_of, Contains(Pair(4U, 3U)));
+}
+
+// Rule 10: a leader that hangs does not close its connections, so followers must react to its silence.
+TEST_F(CoreLoopTest, CampaignsAfterTenTicksWithoutDataFromLeader) {
+  found_cluster();
+  for (int words = 0; words < 3; ++words) {
+    std::deque<CoreEvent> events;
+    events.push_back(word_of_leader(2, 5));
+    loop_.turn(std::move(events), now_);
+    for (int ticks = 0; ticks < 9; ++ticks) {
+      turn();
+    }
+    ASSERT_EQ(loop_.core().leader(), member(2));
+  }
+  std::deque<CoreEvent> stored;
+  stored.emplace_back(Persisted{ports_.last_batch});
+  turn(std::move(stored));
+  turn();
+  EXPECT_EQ(loop_.core().role(), raft::Role::pre_candidate);
+}
+
+// An event without messages means that bytes have arrived from the peer, but no complete message yet.
+TEST_F(CoreLoopTest, DoesNotCampaignEarlyWhileBytesArriveFromLeader) {
+  found_cluster();
+  for (int ticks = 0; ticks < 14; ++ticks) {
+    std::deque<CoreEvent> events;
+    events.push_back(ticks == 0 ? word_of_leader(2, 5) : PeerSaid{.from = member(2)});
+    turn(std::move(events));
+  }
+  EXPECT_EQ(loop_.core().leader(), member(2));
+}
+
+// Applying entries in larger batches is cheaper. A follower may delay them briefly if no client is waiting
+// for them.
+TEST_F(CoreLoopTest, FollowerDefersApplyingUnlessItHasWatchers) {
+  found_cluster();
+  std::uint64_t last = 1;
+  const auto commit_one = [&] {
+    ++last;
+    std::deque<CoreEvent> events;
+    events.push_back(word_of_leader(2, 5,
+                                    raft::AppendRequest{.prev_index = raft::Index(last - 1),
+                                                        .prev_term = raft::Term(last == 2 ? 1 : 5),
+                                                        .commit = raft::Index(last),
+                                                        .entries = {{.index = raft::Index(last),
+                                                                     .term = raft::Term(5),
+                                                                     .kind = raft::EntryKind::no_op,
+                                                                     .data = {}}}}));
+    loop_.turn(std::move(events), now_);
+    events.clear();
+    events.emplace_back(Persisted{ports_.last_batch});
+    loop_.turn(std::move(events), now_);
+  };
+  commit_one();
+  ASSERT_THAT(ports_.applied, SizeIs(1)) << "entry 1";
+  commit_one();
+  commit_one();
+  EXPECT_THAT(ports_.applied, SizeIs(1)) << "they wait for others";
+  turn();
+  turn();
+  EXPECT_THAT(ports_.applied, SizeIs(4)) << "but not for long";
+  ports_.has_watches = true;
+  commit_one();
+  EXPECT_THAT(ports_.applied, SizeIs(5));
+}
+
+// Node 3 was wiped. Its `--cluster` list differs from this node's, and names only one other node, which no
+// longer exists. So only its id and address show that it belongs to this cluster.
+TEST_F(CoreLoopTest, RecognizesWipedMemberByItsAddress) {
+  found_cluster();
+  ports_.has_links = true;
+  const auto hello_of_wiped = [](const std::string& address) {
+    return HelloHeard{.hello = {.self = {base::NodeId(3), base::Incarnation(9)},
+                                .peer_address = address,
+                                .founders = {{base::NodeId(3), address}, {base::NodeId(8), "gone:1"}}},
+                      .is_admitted = false};
+  };
+  HelloHeard founded{.hello = {.self = member(3), .peer_address = "x:1"}, .is_admitted = true};
+  founded.hello.cluster_id.bytes.fill(7);
+  std::deque<CoreEvent> events;
+  events.emplace_back(
+      NodesKnown{{{.node = base::NodeId(3), .incarnation = base::Incarnation(1), .peer_address = "x:1"}}});
+  events.emplace_back(founded);
+  events.push_back(word_of_leader(2, 5));
+  events.emplace_back(hello_of_wiped("another-cluster:1"));
+  turn(std::move(events));
+  EXPECT_THAT(ports_.told_of, Not(Contains(Pair(3U, 2U))));
+  events.clear();
+  events.emplace_back(hello_of_wiped("x:1"));
+  turn(std::move(events));
+  EXPECT_THAT(ports_.told_of, Contains(Pair(3U, 2U)));
+}
+
+// Tests the comparison of state hashes (rule 13). All hashes refer to entry 40. Node 3 runs an older release
+// that does not support the comparison.
+class ACoreLoopThatCompares : public CoreLoopTest {
+ protected:
+  ACoreLoopThatCompares() {
+    found_cluster();
+    ports_.has_links = true;
+    std::deque<CoreEvent> events;
+    for (const std::uint32_t id : {2U, 3U}) {
+      events.emplace_back(
+          HelloHeard{.hello = {.self = member(id), .newest_command = id == 2 ? chat::kNewestCommand : 12},
+                     .is_admitted = true});
+    }
+    turn(std::move(events));
+  }
+  [[nodiscard]] static chat::CountedState state(std::uint64_t hash) {
+    return {.position = base::Position(40), .kept = {1, hash}, .counted = {1, hash}};
+  }
+  void count(std::uint64_t hash) {
+    std::deque<CoreEvent> events;
+    events.emplace_back(StateCounted{state(hash)});
+    turn(std::move(events));
+  }
+  void hear(std::uint32_t id, std::uint64_t hash, bool asks = false) {
+    PeerSaid said{.from = member(id), .messages = {}, .place = {}};
+    said.messages.emplace_back(StateReport{.state = state(hash), .asks = asks});
+    std::deque<CoreEvent> events;
+    events.emplace_back(std::move(said));
+    turn(std::move(events));
+  }
+};
+
+TEST_F(ACoreLoopThatCompares, DiscardsStateOnceIfMajorityHasOtherHash) {
+  hear(2, 7);
+  hear(3, 7);
+  EXPECT_THAT(ports_.given_up, IsEmpty()) << "it has not come as far yet";
+  count(8);
+  turn();
+  EXPECT_THAT(ports_.given_up, ::testing::ElementsAre(base::Position(40)));
+  EXPECT_THAT(ports_.status.alarm, IsEmpty()) << "it is mended";
+  now_ += std::chrono::seconds(1);
+  turn();
+  EXPECT_EQ(ports_.status.differing_nodes, 1U);
+}
+
+TEST_F(ACoreLoopThatCompares, OnlyRaisesAlarmWithoutMajority) {
+  count(8);
+  hear(2, 7);
+  now_ += std::chrono::seconds(1);
+  turn();
+  EXPECT_THAT(ports_.status.alarm, IsEmpty()) << "node 3 is still awaited";
+  now_ += std::chrono::seconds(20);
+  turn();
+  EXPECT_THAT(ports_.status.alarm, ::testing::HasSubstr("entry 40"));
+  EXPECT_THAT(ports_.given_up, IsEmpty());
+  hear(3, 8);
+  now_ += std::chrono::seconds(1);
+  turn();
+  EXPECT_THAT(ports_.status.alarm, IsEmpty()) << "now it is known that node 2 is wrong";
+  EXPECT_EQ(ports_.status.differing_nodes, 1U);
+}
+
+TEST_F(ACoreLoopThatCompares, ResendsHashToSupportingPeersUntilTheyReport) {
+  using ::testing::ElementsAre;
+  count(8);
+  EXPECT_THAT(ports_.reported, ElementsAre(Pair(2U, true))) << "node 3 runs an older release";
+  now_ += std::chrono::seconds(2);
+  turn();
+  EXPECT_THAT(ports_.reported, ElementsAre(Pair(2U, true), Pair(2U, true))) << "it was lost, maybe";
+  hear(2, 8, true);
+  now_ += std::chrono::minutes(5);
+  turn();
+  EXPECT_THAT(ports_.reported, ElementsAre(Pair(2U, true), Pair(2U, true), Pair(2U, false)));
+}
+
+// The older release cannot read a compacted log, and an operator may downgrade to it until all nodes are
+// upgraded.
+TEST(CoreLoopCompaction, WaitsUntilAllNodesAreUpgraded) {
+  const raft::Founding founding{.configuration = {.voters = {member(1), member(2), member(3)}},
+                                .cluster_id = {{7}},
+                                .state_seed = std::string(32, 's')};
+  const raft::Index first(1);
+  const raft::Term term(1);
+  raft::RecoveredLog log{.hard_state = {.term = term},
+                         .last = first,
+                         .terms = {{.first = first, .term = term}},
+                         .configurations = {{.index = first, .configuration = founding.configuration}}};
+  FakePorts ports;
+  ports.too_old = first;
+  Admission admission(member(1), {}, founding.cluster_id, {});
+  ApplyProgress progress;
+  progress.applied = progress.synced = first.value();
+  SteadyTime now{std::chrono::hours(1)};
+  CoreLoop loop(raft::Core({.self = member(1), .seed = 1}, std::move(log), first), founding, {},
+                {.listed = {}, .addresses = {}, .writes = {}, .reads = {}}, ports, admission, progress,
+                std::make_shared<Places>(10), now);
+  const auto hear = [&](std::uint32_t id, std::uint32_t protocol) {
+    std::deque<CoreEvent> events;
+    events.emplace_back(HelloHeard{
+        .hello = {.cluster_id = founding.cluster_id, .self = member(id), .peer_protocol = protocol},
+        .is_admitted = true});
+    now += std::chrono::seconds(2);
+    loop.turn(std::move(events), now);
+  };
+  hear(2, kPeerProtocol);
+  EXPECT_TRUE(ports.compacted.is_none()) << "node 3 has not said anything yet";
+  hear(3, 0);
+  EXPECT_TRUE(ports.compacted.is_none());
+  hear(3, kPeerProtocol);
+  EXPECT_EQ(ports.compacted, first);
+}
+
+// Runs the core loop of a single-node cluster. A batch that the disk accepts is durable by the next
+// iteration.
+class FullQueuesOfACoreLoop : public ::testing::Test {
+ protected:
+  explicit FullQueuesOfACoreLoop(const raft::FlowConfig& flow = {}) : flow_(flow) {
+    for (int i = 0; i < 10; ++i) {
+      turn();
+    }
+    before_ = ports_.applied.size();
+  }
+  // Runs one iteration, which advances the time by one tick and reports the latest batch as persisted.
+  void turn(std::deque<CoreEvent> events = {}) {
+    now_ += std::chrono::milliseconds(20);
+    if (told_ != ports_.last_batch) {
+      told_ = ports_.last_batch;
+      events.emplace_front(Persisted{told_});
+    }
+    loop_.turn(std::move(events), now_);
+  }
+  void write(std::chrono::minutes time = std::chrono::minutes(1)) {
+    auto write = std::make_unique<PendingWrite>();
+    write->command = base::Payload(chat::encode(chat::Tick{}));
+    write->deadline = now_ + time;
+    write->done = [](const base::Result<chat::CommandResult>&) { ADD_FAILURE() << "applying answers it"; };
+    std::deque<CoreEvent> events;
+    events.emplace_back(std::move(write));
+    turn(std::move(events));
+  }
+  void read() {
+    std::deque<CoreEvent> events;
+    events.emplace_back(PendingRead{
+        .mode = ReadMode::linearizable,
+        .deadline = now_ + std::chrono::minutes(1),
+        .done = [](base::Result<chat::Reader*>, const AsOf&) { ADD_FAILURE() << "a reader answers it"; },
+        .place = {}});
+    turn(std::move(events));
+  }
+  // Expects that exactly `writes` entries were passed on for applying since the set-up, each with its writer,
+  // and that all entries were passed on in order and without gaps.
+  void expect_applied_since(std::size_t writes) {
+    ASSERT_EQ(ports_.applied.size(), before_ + writes);
+    for (std::size_t i = 0; i < ports_.applied.size(); ++i) {
+      EXPECT_EQ(ports_.applied[i].entry.index, base::Position(i + 1));
+      EXPECT_EQ(std::holds_alternative<PendingWritePtr>(ports_.applied[i].writer), i >= before_) << i;
+    }
+  }
+
+  static constexpr std::size_t kWrites = 3;  // So few that the disk does not yet count as stalled.
+
+  const raft::FlowConfig flow_;
+  SteadyTime now_{std::chrono::hours(1)};
+  FakePorts ports_;
+  std::uint64_t told_ = 0;
+  std::size_t before_ = 0;
+  const std::vector<ListedNode> alone_{{base::NodeId(1), "a:1"}};
+  Admission admission_{member(1), alone_, {}, {}};
+  ApplyProgress progress_;
+  CoreLoop loop_{raft::Core({.self = member(1), .flow = flow_, .seed = 1}, {}, {}),
+                 std::nullopt,
+                 {},
+                 {.listed = alone_, .addresses = {}, .writes = {}, .reads = {}},
+                 ports_,
+                 admission_,
+                 progress_,
+                 std::make_shared<Places>(10),
+                 now_};
+};
+
+TEST_F(FullQueuesOfACoreLoop, ResubmitsBatchesInOrderAfterDiskQueueWasFull) {
+  ASSERT_GT(before_, 0U) << "it leads";
+  ports_.disk_has_room = false;
+  for (std::size_t i = 0; i < kWrites; ++i) {
+    write();
+  }
+  turn();
+  EXPECT_GT(ports_.refused, 0);
+  EXPECT_EQ(ports_.applied.size(), before_) << "applied, and not in this node's own log";
+  ports_.disk_has_room = true;
+  turn();
+  turn();
+  turn();
+  expect_applied_since(kWrites);
+  std::uint64_t before = 0;
+  std::uint64_t entries = 0;
+  for (const raft::StorageBatch& batch : ports_.stored) {
+    EXPECT_EQ(batch.number, before + 1) << "none left out, none twice";
+    before = batch.number;
+    entries += batch.entries.size();
+  }
+  EXPECT_EQ(entries, ports_.applied.size());
+}
+
+TEST_F(FullQueuesOfACoreLoop, ResubmitsEntriesAndReadsInOrderAfterApplyQueueWasFull) {
+  ASSERT_GT(before_, 0U) << "it leads";
+  ports_.apply_has_room = false;
+  for (std::size_t i = 0; i < kWrites; ++i) {
+    write();
+    read();
+  }
+  turn();
+  EXPECT_GT(ports_.refused, 0);
+  EXPECT_EQ(ports_.applied.size(), before_);
+  EXPECT_EQ(ports_.answered_reads, 0U);
+  ports_.apply_has_room = true;
+  turn();
+  turn();
+  expect_applied_since(kWrites);
+  EXPECT_EQ(ports_.answered_reads, kWrites);
+  write();
+  turn();
+  turn();
+  expect_applied_since(kWrites + 1);
+}
+
+// J16: everything that has an expiry must eventually expire. Cluster time that no entry records is lost when
+// the leader changes. An idle cluster has no other entries, so the leader must propose a Tick every hour.
+TEST_F(FullQueuesOfACoreLoop, IdleLeaderLogsClusterTimeHourlyWhileExpiryIsPending) {
+  ASSERT_GT(before_, 0U) << "it leads";
+  now_ += std::chrono::hours(3);
+  for (int i = 0; i < 5; ++i) {
+    turn();
+  }
+  EXPECT_EQ(ports_.applied.size(), before_) << "nothing is ever to expire";
+  progress_.next_expiry_ms = std::int64_t{30} * 24 * 3600 * 1000;
+  const auto last_stamp = [this] {
+    return read_stamped_entry(ports_.applied.back().entry.data.view())->stamp;
+  };
+  std::int64_t kept_ms = 0;
+  for (std::size_t hours = 1; hours <= 3; ++hours) {
+    for (int i = 0; i < 5; ++i) {
+      turn();
+    }
+    EXPECT_EQ(ports_.applied.size(), before_ + hours) << "one, and not one with every turn";
+    progress_.applied = ports_.applied.size();
+    EXPECT_GE(last_stamp().cluster_time_ms, kept_ms + std::int64_t{3600} * 1000);
+    kept_ms = last_stamp().cluster_time_ms;
+    now_ += std::chrono::minutes(59);
+    turn();
+    EXPECT_EQ(ports_.applied.size(), before_ + hours) << "less than an hour";
+    now_ += std::chrono::minutes(1);
+  }
+}
+
+TEST_F(FullQueuesOfACoreLoop, ProposesStateComparisonOncePerDay) {
+  ASSERT_GT(before_, 0U) << "it leads";
+  const auto is_comparison = [](const ApplyItem& item) {
+    const auto stamped = read_stamped_entry(item.entry.data.view());
+    return stamped && stamped->command == chat::encode(chat::CompareStates{});
+  };
+  for (std::ptrdiff_t days = 1; days <= 2; ++days) {
+    now_ += std::chrono::hours(24);
+    for (int i = 0; i < 5; ++i) {
+      turn();
+      progress_.applied = ports_.applied.size();
+    }
+    EXPECT_EQ(std::ranges::count_if(ports_.applied, is_comparison), days);
+  }
+}
+
+// The log of this core loop rejects proposals while an earlier entry is uncommitted.
+class ACoreLoopOfOneEntryAtATime : public FullQueuesOfACoreLoop {
+ protected:
+  ACoreLoopOfOneEntryAtATime() : FullQueuesOfACoreLoop({.max_uncommitted_bytes = 1}) {}
+};
+
+// J16: a rejected Tick records no cluster time. It must be proposed again soon, and not an hour later.
+TEST_F(ACoreLoopOfOneEntryAtATime, ProposesRejectedTickAgain) {
+  ASSERT_GT(before_, 0U) << "it leads";
+  progress_.next_expiry_ms = std::int64_t{30} * 24 * 3600 * 1000;
+  ports_.disk_has_room = false;
+  write(std::chrono::hours(10));
+  now_ += std::chrono::hours(2);
+  turn();
+  ports_.disk_has_room = true;
+  for (int i = 0; i < 5; ++i) {
+    turn();
+  }
+  ASSERT_EQ(ports_.applied.size(), before_ + 2) << "the write, and the Tick that was due meanwhile";
+  const auto stamped = read_stamped_entry(ports_.applied.back().entry.data.view());
+  ASSERT_TRUE(stamped.has_value());
+  EXPECT_GE(stamped->stamp.cluster_time_ms, std::int64_t{2} * 3600 * 1000);
+}
+
+}  // namespace
+}  // namespace parley::node::testing

@@ -1,0 +1,25 @@
+// Tests how often MaintenanceThrottle lets the leader propose a maintenance command.
+#include "node/core/maintenance_throttle.h"
+
+#include <gtest/gtest.h>
+
+namespace parley::node::testing {
+namespace {
+
+using std::chrono::milliseconds;
+
+SteadyTime at_ms(std::int64_t ms) { return SteadyTime(milliseconds(ms)); }
+
+// Rule 9: maintenance gives way to client writes, but constant load must not starve it.
+TEST(MaintenanceThrottle, AllowsStepsImmediatelyWhenIdleAndOncePerSecondUnderLoad) {
+  HousePace pace;
+  pace.proposed(at_ms(10'000));
+  EXPECT_TRUE(pace.is_time(true, at_ms(10'001))) << "nobody waits for it";
+  EXPECT_FALSE(pace.is_time(false, at_ms(10'999)));
+  EXPECT_TRUE(pace.is_time(false, at_ms(11'000)));
+  pace.proposed(at_ms(11'000));
+  EXPECT_FALSE(pace.is_time(false, at_ms(11'500)));
+}
+
+}  // namespace
+}  // namespace parley::node::testing

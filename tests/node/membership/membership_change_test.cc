@@ -1,0 +1,190 @@
+// Tests membership changes on running nodes: a node is wiped and returns, a node joins, a node is removed,
+// and leadership is transferred. Writes must keep working after each change.
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <future>
+
+#include "tests/node/support/test_cluster.h"
+#include "tests/support/wait_until.h"
+
+namespace parley::node::testing {
+namespace {
+
+using parley::testing::wait_until;
+
+constexpr std::uint64_t kSegmentBytes = 64UL * 1024;
+
+class Membership : public ::testing::Test {
+ protected:
+  Membership()
+      : cluster_(3, [](ReplicaOptions& options) {
+          // Short timeouts make changes fast. The log is so short that a node which misses a hundred messages
+          // needs a snapshot.
+          options.limits.stewardship = {.lives_ticks = 25, .settled_ticks = 10, .gone_ticks = 50};
+          options.log.segment_size_bytes = kSegmentBytes;
+          options.limits.log = {
+              .keep_bytes = kSegmentBytes, .keep_entries = 50, .most_bytes = 2 * kSegmentBytes};
+          options.limits.checkpoint_wal_size_bytes = 64UL * 1024;
+          if (options.id.value() > 3) {
+            options.join = {"node1:7701"};
+          }
+        }) {
+    cluster_.set_list(4, {});
+    cluster_.start_all();
+    anna_ = cluster_.make_user(cluster_.wait_for_leader(), "anna");
+  }
+
+  void send(std::size_t count) {
+    for (std::size_t i = 0; i < count; ++i) {
+      const std::string body = std::to_string(sent_++) + std::string(1'000, '.');
+      ASSERT_TRUE(
+          cluster_.write_until_known(cluster_.wait_for_leader(), cluster_.message(anna_, anna_, body)));
+    }
+  }
+  // Returns the ids of the voters, according to the leader.
+  [[nodiscard]] std::vector<std::uint32_t> voters() {
+    std::vector<std::uint32_t> ids;
+    for (const PeerView& node : cluster_.node(cluster_.wait_for_leader()).status().nodes) {
+      if (node.is_voter) {
+        ids.push_back(node.id.value());
+      }
+    }
+    return ids;
+  }
+  [[nodiscard]] OrderOutcome order(const ClusterOrder& order) {
+    std::promise<OrderOutcome> outcome;
+    cluster_.node(cluster_.wait_for_leader())
+        .change_cluster(order, std::chrono::steady_clock::now() + std::chrono::seconds(30),
+                        [&outcome](OrderOutcome what) { outcome.set_value(std::move(what)); });
+    return outcome.get_future().get();
+  }
+
+  TestCluster cluster_;
+  TestUser anna_;
+  std::size_t sent_ = 0;
+};
+
+TEST_F(Membership, AWipedVoterComesBackAndCounts) {
+  const std::uint32_t leader = cluster_.wait_for_leader();
+  const std::uint32_t wiped = cluster_.other_than(leader);
+  send(300);
+  cluster_.kill(wiped);
+  cluster_.wipe(wiped);
+  cluster_.start(wiped);
+  ASSERT_TRUE(wait_until([&] {
+    const auto status = cluster_.node(wiped).status();
+    return std::ranges::any_of(status.nodes, [&](const PeerView& node) {
+      return node.id.value() == wiped && node.is_voter && status.applied_index > 300;
+    });
+  }));
+  cluster_.wait_until_equal();
+  // With the other follower killed, no write can commit without the node that was wiped.
+  cluster_.kill(6 - leader - wiped);
+  send(5);
+  EXPECT_EQ(cluster_.inbox(wiped, ReadMode::linearizable, anna_).size(), 305U);
+}
+
+// Rule 14: the restored node cannot see that its log was rolled back, but its peers recorded how far the log
+// had reached.
+TEST_F(Membership, NodeRestoredFromOldCopyWipesItselfAndRejoins) {
+  const std::uint32_t leader = cluster_.wait_for_leader();
+  const std::uint32_t old = cluster_.other_than(leader);
+  const TemporaryFolder copy;
+  const auto copy_all = std::filesystem::copy_options::recursive;
+  send(20);
+  cluster_.stop(old);
+  std::filesystem::copy(cluster_.folder(old), copy.path(), copy_all);
+  cluster_.start(old);
+  send(20);
+  cluster_.wait_until_equal();
+  cluster_.kill(old);
+  cluster_.wipe(old);
+  std::filesystem::copy(copy.path(), cluster_.folder(old), copy_all);
+  cluster_.start(old);
+  ASSERT_TRUE(wait_until([&] { return cluster_.node(old).status().begins_anew; }));
+  EXPECT_LT(cluster_.node(old).status().applied_index, 40U) << "it took nothing more with what it had";
+  cluster_.stop(old);
+  cluster_.start(old);
+  ASSERT_TRUE(wait_until([&] { return voters().size() == 3; }));
+  cluster_.kill(6 - leader - old);
+  send(5);
+  EXPECT_EQ(cluster_.inbox(old, ReadMode::linearizable, anna_).size(), 45U);
+}
+
+TEST_F(Membership, ANodeJoinsAndIsRemoved) {
+  send(300);
+  cluster_.start(4);
+  ASSERT_TRUE(wait_until([&] { return voters().size() == 4; }));
+  send(5);
+  cluster_.wait_until_equal();
+  EXPECT_EQ(cluster_.inbox(4, ReadMode::linearizable, anna_).size(), 305U);
+  const std::uint32_t leader = cluster_.wait_for_leader();
+  const std::uint32_t removed = leader == 2 ? 3 : 2;
+  EXPECT_TRUE(std::holds_alternative<MembersChanged>(order(RemoveNode{.id = base::NodeId(removed)})));
+  EXPECT_TRUE(wait_until([&] { return voters() == std::vector<std::uint32_t>{1, 5 - removed, 4}; }));
+  EXPECT_TRUE(wait_until([&] { return cluster_.node(removed).status().is_removed; }));
+  cluster_.kill(removed);
+  send(5);
+  EXPECT_EQ(cluster_.inbox(4, ReadMode::linearizable, anna_).size(), 310U);
+}
+
+// The removed node never receives the entry that removes it, so it must learn of its removal from the leader.
+TEST_F(Membership, NodeRemovedWhileOfflineLearnsOfItsRemoval) {
+  const std::uint32_t removed = cluster_.other_than(cluster_.wait_for_leader());
+  cluster_.kill(removed);
+  EXPECT_TRUE(
+      std::holds_alternative<MembersChanged>(order(RemoveNode{.id = base::NodeId(removed), .force = true})));
+  cluster_.start(removed);
+  EXPECT_TRUE(wait_until([&] { return cluster_.node(removed).status().is_removed; }));
+  send(5);
+}
+
+// Node 1 began as a single-node cluster, so its `--cluster` list names no other node. After it is wiped, it
+// must rejoin the nodes that joined it, and not bootstrap a new, empty cluster.
+TEST(GrownCluster, WipedFirstNodeRejoinsInsteadOfBootstrapping) {
+  TestCluster cluster(1, [](ReplicaOptions& options) {
+    options.limits.stewardship = {.lives_ticks = 25, .settled_ticks = 10, .gone_ticks = 50};
+    options.founds_alone_after = std::chrono::milliseconds(500);
+    if (options.id.value() > 1) {
+      options.join = {"node1:7701"};
+    }
+  });
+  cluster.start(1);
+  const TestUser anna = cluster.make_user(1, "anna");
+  const auto counts = [&](std::uint32_t id) {
+    return wait_until([&] {
+      const auto nodes = cluster.node(id).status().nodes;
+      return std::ranges::any_of(
+          nodes, [&](const PeerView& node) { return node.id.value() == id && node.is_voter; });
+    });
+  };
+  for (const std::uint32_t id : {2U, 3U}) {
+    cluster.set_list(id, {});
+    cluster.start(id);
+  }
+  ASSERT_TRUE(counts(2));
+  ASSERT_TRUE(counts(3));
+  ASSERT_TRUE(cluster.write_until_known(2, cluster.message(anna, anna, "still here")));
+  cluster.kill(1);
+  cluster.wipe(1);
+  cluster.start(1);
+  ASSERT_TRUE(counts(1));
+  EXPECT_EQ(cluster.node(1).status().cluster_id, cluster.node(2).status().cluster_id);
+  EXPECT_EQ(cluster.inbox(1, ReadMode::linearizable, anna).size(), 1U);
+}
+
+TEST_F(Membership, TransfersLeadershipAndRefusesToRemoveNonMember) {
+  const std::uint32_t next = cluster_.other_than(cluster_.wait_for_leader());
+  ASSERT_TRUE(wait_until([&] {
+    const OrderOutcome outcome = order(TransferLeadership{.to = base::NodeId(next)});
+    const auto* changed = std::get_if<LeaderChanged>(&outcome);
+    return changed != nullptr && changed->leader.value() == next;
+  }));
+  const OrderOutcome refused = order(RemoveNode{.id = base::NodeId(9)});
+  ASSERT_TRUE(std::holds_alternative<OrderRefused>(refused));
+  EXPECT_EQ(std::get<OrderRefused>(refused).why, OrderRefusal::not_member);
+}
+
+}  // namespace
+}  // namespace parley::node::testing

@@ -1,0 +1,155 @@
+// Tests snapshots on running nodes with compacted logs. A node that was offline for too long, or has lost its
+// state, must receive a snapshot from another node.
+#include <gtest/gtest.h>
+
+#include <filesystem>
+#include <fstream>
+
+#include "tests/node/support/test_cluster.h"
+#include "tests/support/wait_until.h"
+
+namespace parley::node::testing {
+namespace {
+
+using parley::testing::wait_until;
+
+namespace fs = std::filesystem;
+
+constexpr std::uint64_t kSegmentBytes = 64UL * 1024;
+
+class Snapshots : public ::testing::Test {
+ protected:
+  // The log is so short that a node which misses a hundred messages needs a snapshot.
+  Snapshots()
+      : cluster_(3, [](ReplicaOptions& options) {
+          options.log.segment_size_bytes = kSegmentBytes;
+          options.limits.log = {
+              .keep_bytes = kSegmentBytes, .keep_entries = 50, .most_bytes = 2 * kSegmentBytes};
+          options.limits.checkpoint_wal_size_bytes = 64UL * 1024;
+        }) {
+    cluster_.start_all();
+    anna_ = cluster_.make_user(cluster_.wait_for_leader(), "anna");
+  }
+
+  void send(std::size_t count) {
+    for (std::size_t i = 0; i < count; ++i) {
+      const std::string body = std::to_string(bodies_.size()) + std::string(2'000, '.');
+      ASSERT_TRUE(
+          cluster_.write_until_known(cluster_.wait_for_leader(), cluster_.message(anna_, anna_, body)));
+      bodies_.push_back(body);
+    }
+  }
+  // Returns whether node `id` has deleted its first log segment.
+  [[nodiscard]] bool is_compacted(std::uint32_t id) const {
+    return !fs::exists(cluster_.folder(id) + "/log/00000000000000000001.log");
+  }
+  void send_until_compacted(std::uint32_t id) {
+    while (!is_compacted(id) && bodies_.size() < 5'000) {
+      send(20);
+    }
+    ASSERT_TRUE(is_compacted(id));
+  }
+  void expect_all_at(std::uint32_t id) {
+    cluster_.wait_until_equal();
+    const auto newest = cluster_.inbox(id, ReadMode::linearizable, anna_);
+    ASSERT_FALSE(newest.empty());
+    EXPECT_TRUE(
+        std::ranges::equal(newest, std::vector(bodies_.begin(), bodies_.begin() + std::ssize(newest))));
+  }
+  [[nodiscard]] bool has_taken_state(std::uint32_t id) const {
+    return fs::exists(cluster_.folder(id) + "/state-2.db");
+  }
+
+  TestCluster cluster_;
+  TestUser anna_;
+  std::vector<std::string> bodies_;
+};
+
+TEST_F(Snapshots, NodeBehindCompactedLogReceivesSnapshotAndLaterEntries) {
+  const std::uint32_t leader = cluster_.wait_for_leader();
+  const std::uint32_t away = cluster_.other_than(leader);
+  cluster_.stop(away);
+  send_until_compacted(leader);
+  cluster_.start(away);
+  expect_all_at(away);
+  EXPECT_TRUE(has_taken_state(away));
+  EXPECT_FALSE(fs::exists(cluster_.folder(away) + "/state.db")) << "the state before it goes";
+  // The node must keep working with the installed state, also after a restart.
+  send(10);
+  cluster_.kill(away);
+  send(10);
+  cluster_.start(away);
+  expect_all_at(away);
+}
+
+TEST_F(Snapshots, AllNodesRestartFromCompactedLogsWithoutSnapshots) {
+  for (const std::uint32_t id : {1U, 2U, 3U}) {
+    send_until_compacted(id);
+  }
+  for (const std::uint32_t id : {1U, 2U, 3U}) {
+    cluster_.kill(id);
+  }
+  cluster_.start_all();
+  for (const std::uint32_t id : {1U, 2U, 3U}) {
+    expect_all_at(id);
+    EXPECT_FALSE(has_taken_state(id)) << "nobody is sent what it has";
+  }
+}
+
+TEST_F(Snapshots, LostStateIsReplacedBySnapshot) {
+  const std::uint32_t leader = cluster_.wait_for_leader();
+  const std::uint32_t loser = cluster_.other_than(leader);
+  send_until_compacted(loser);
+  cluster_.stop(loser);
+  for (const char* const suffix : {"", "-wal", "-shm"}) {
+    fs::remove(cluster_.folder(loser) + "/state.db" + suffix);
+  }
+  cluster_.start(loser);
+  expect_all_at(loser);
+  EXPECT_TRUE(has_taken_state(loser));
+}
+
+// The test flips a bit in every page but the first. SQLite alone would miss most of these flips, and return
+// altered rows.
+TEST_F(Snapshots, StateWithFlippedBitsIsReplacedBySnapshot) {
+  constexpr std::streamoff kPageBytes = 4096;
+  const std::uint32_t leader = cluster_.wait_for_leader();
+  const std::uint32_t damaged = cluster_.other_than(leader);
+  send_until_compacted(damaged);
+  cluster_.stop(damaged);
+  {
+    const std::string path = cluster_.folder(damaged) + "/state.db";
+    std::fstream file(path, std::ios::in | std::ios::out | std::ios::binary);
+    const auto size = static_cast<std::streamoff>(fs::file_size(path));
+    for (std::streamoff at = 2 * kPageBytes - 1; at < size; at += kPageBytes) {
+      file.seekg(at);
+      const char flipped = static_cast<char>(file.get() ^ 1);
+      file.seekp(at);
+      file.put(flipped);
+    }
+  }
+  cluster_.start(damaged);
+  send(10);
+  EXPECT_TRUE(wait_until([&] { return has_taken_state(damaged); }));
+  expect_all_at(damaged);
+  EXPECT_TRUE(wait_until([&] { return cluster_.node(damaged).status().trouble.empty(); }));
+}
+
+// After a snapshot install, only the log records that the state is in state-2.db instead of state.db. If the
+// log is lost, that file must still be found and set aside.
+TEST_F(Snapshots, InstalledStateIsSetAsideWhenLogIsLost) {
+  const std::uint32_t leader = cluster_.wait_for_leader();
+  const std::uint32_t loser = cluster_.other_than(leader);
+  cluster_.stop(loser);
+  send_until_compacted(leader);
+  cluster_.start(loser);
+  expect_all_at(loser);
+  ASSERT_TRUE(has_taken_state(loser));
+  cluster_.stop(loser);
+  cluster_.wipe_log(loser);
+  cluster_.start(loser);
+  EXPECT_TRUE(fs::exists(cluster_.folder(loser) + "/state-2.db.of-lost-log-0"));
+}
+
+}  // namespace
+}  // namespace parley::node::testing

@@ -1,0 +1,97 @@
+// Runs the golden scripts in testdata/*.txt. Each script is a scenario of commands with their exact expected
+// output. scripted_cluster.cc documents the commands. A block of a script looks like this:
+//
+//   # a comment
+//   propose 1 hello
+//   output 1
+//   ----
+//   n1 output:
+//     ...
+//
+// A blank line ends the expected output. Set PARLEY_REWRITE=1 to regenerate the expected output, and review
+// the diff before you commit it.
+#include <gtest/gtest.h>
+
+#include <algorithm>
+#include <cstdlib>
+#include <filesystem>
+#include <fstream>
+#include <sstream>
+#include <string>
+#include <vector>
+
+#include "scripted_cluster.h"
+
+namespace parley::raft::testing {
+namespace {
+
+std::filesystem::path testdata() { return std::filesystem::path(PARLEY_RAFT_TESTDATA); }
+
+std::vector<std::string> scenario_names() {
+  std::vector<std::string> found;
+  for (const auto& file : std::filesystem::directory_iterator(testdata())) {
+    if (file.path().extension() == ".txt") found.push_back(file.path().stem().string());
+  }
+  std::ranges::sort(found);
+  return found;
+}
+
+std::vector<std::string> lines_of(const std::filesystem::path& path) {
+  std::ifstream in(path);
+  std::vector<std::string> lines;
+  for (std::string line; std::getline(in, line);) lines.push_back(line);
+  return lines;
+}
+
+// Runs the script and returns its text, with each expected output replaced by the actual output.
+std::string play(const std::vector<std::string>& lines) {
+  ScriptWorld world;
+  std::string played;
+  std::vector<std::string> commands;
+  bool in_answer = false;
+  for (const std::string& line : lines) {
+    if (in_answer) {
+      if (!line.empty()) continue;
+      in_answer = false;
+    }
+    played += line + "\n";
+    if (line == "----") {
+      std::string answer;
+      for (const std::string& command : commands) answer += world.run(command);
+      played += answer.empty() ? "ok\n" : answer;
+      commands.clear();
+      in_answer = true;
+    } else if (!line.empty() && line.front() != '#') {
+      commands.push_back(line);
+    }
+  }
+  EXPECT_TRUE(commands.empty()) << "commands without ----";
+  return played;
+}
+
+std::string joined(const std::vector<std::string>& lines) {
+  std::string text;
+  for (const std::string& line : lines) text += line + "\n";
+  return text;
+}
+
+class Script : public ::testing::TestWithParam<std::string> {};
+
+TEST_P(Script, MatchesExpectedOutput) {
+  const std::filesystem::path path = testdata() / (GetParam() + ".txt");
+  const std::vector<std::string> lines = lines_of(path);
+  // replay() ends every line with a newline, as joined() does, so the two texts can be compared directly.
+  const std::string played = play(lines);
+  EXPECT_EQ(played.find("BROKEN"), std::string::npos) << played;
+  if (std::getenv("PARLEY_REWRITE") != nullptr) {  // NOLINT(concurrency-mt-unsafe): one thread
+    std::ofstream(path) << played;
+    return;
+  }
+  EXPECT_EQ(joined(lines), played);
+}
+
+INSTANTIATE_TEST_SUITE_P(All, Script, ::testing::ValuesIn(scenario_names()),
+                         [](const auto& scenario) { return scenario.param; });
+
+}  // namespace
+}  // namespace parley::raft::testing

@@ -1,0 +1,50 @@
+// ChatModel is a minimal in-memory reference model of direct messages. The history checker feeds it
+// operations in log order, and it returns the result that each operation should have had. Not thread-safe.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <unordered_map>
+#include <utility>
+#include <vector>
+
+#include "tests/soak/support/history.h"
+
+namespace parley::testing {
+
+class ChatModel {
+ public:
+  void send(PersonNumber sender, const Sent& message, std::uint64_t position);
+  // These two methods return the subset of `ids` that the operation applies to.
+  std::vector<std::uint64_t> mark_read(PersonNumber reader, const std::vector<std::uint64_t>& ids);
+  std::vector<std::uint64_t> remove(PersonNumber person, const std::vector<std::uint64_t>& ids);
+
+  [[nodiscard]] std::vector<SeenMessage> newest(PersonNumber person, PersonNumber peer,
+                                                std::size_t at_most) const;
+  [[nodiscard]] std::uint64_t unread(PersonNumber person) const;
+  // Returns the inbox of every user who has received a message.
+  [[nodiscard]] Inboxes inboxes() const;
+
+ private:
+  struct Message {
+    SeenMessage seen;
+    PersonNumber sender = 0;
+    PersonNumber recipient = 0;
+    bool is_hidden_from_sender = false;
+    bool is_hidden_from_recipient = false;
+
+    [[nodiscard]] bool is_seen_by(PersonNumber person) const {
+      return person == recipient ? !is_hidden_from_recipient : person == sender && !is_hidden_from_sender;
+    }
+  };
+
+  [[nodiscard]] Message* find(std::uint64_t id);
+
+  std::vector<Message> messages_;  // Sorted by id, because ids are log positions.
+  // Maps each pair of users to indexes into `messages_`.
+  std::map<std::pair<PersonNumber, PersonNumber>, std::vector<std::size_t>> conversations_;
+  std::unordered_map<PersonNumber, std::uint64_t> unread_;  // Never iterated, so its order does not matter.
+};
+
+}  // namespace parley::testing

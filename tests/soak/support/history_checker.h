@@ -1,0 +1,42 @@
+// Checks that a history is linearizable, and that every node ends up with the messages that the history
+// implies.
+//
+// A general linearizability checker must search for a valid order. Here every operation has a log position,
+// which gives the order, so the check costs only a sort. It has two parts:
+// 1. No operation is ordered before an operation that had completed when it began.
+// 2. A model of the chat that executes the operations in position order returns the recorded responses.
+#pragma once
+
+#include <array>
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <string>
+#include <vector>
+
+#include "tests/soak/support/history.h"
+
+namespace parley::testing {
+
+enum class Flaw : std::uint8_t {
+  lost,       // A node lacks an acknowledged message.
+  doubled,    // A node has a message twice, or two writes returned the same position.
+  reordered,  // The positions contradict real time, or a node's inbox is in the wrong order.
+  diverged,   // A node has a message that does not match the history.
+  misread,    // A response does not match the model at its position.
+  count,
+};
+
+struct Verdict {
+  std::array<std::uint64_t, static_cast<std::size_t>(Flaw::count)> flaws{};
+  std::vector<std::string> examples;  // Descriptions of the first few anomalies.
+
+  [[nodiscard]] std::uint64_t operator[](Flaw flaw) const { return flaws[static_cast<std::size_t>(flaw)]; }
+  [[nodiscard]] bool is_clean() const { return flaws == decltype(flaws){}; }
+  void add(Flaw flaw, std::string example);
+};
+
+// `nodes` maps each node id to the inboxes that the node held after the last operation.
+[[nodiscard]] Verdict judge(std::vector<Operation> history, const std::map<int, Inboxes>& nodes);
+
+}  // namespace parley::testing

@@ -1,0 +1,81 @@
+// MixedWorkload runs many users who send, read, mark and delete messages through all nodes, and records their
+// operations as a history. Each user has one or more devices. Each device is a client on its own thread that
+// makes one call after another, and retries each call until its outcome is known.
+//
+// The cluster must outlive the workload. Call its methods from one thread only.
+#pragma once
+
+#include <atomic>
+#include <chrono>
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <mutex>
+#include <string>
+#include <vector>
+
+#include "tests/process/support/cluster.h"
+#include "tests/soak/support/history.h"
+
+namespace parley::testing {
+
+// The percentage of each kind of operation. The remaining operations are sends.
+struct Habits {
+  std::uint32_t reads = 0;
+  std::uint32_t counts = 0;
+  std::uint32_t marks = 0;
+  std::uint32_t deletions = 0;
+};
+
+struct CrowdOptions {
+  std::uint32_t people = 8;
+  std::uint32_t devices = 1;  // Per user.
+  Habits habits;
+  std::uint64_t seed = 1;
+  // If not empty, each user's second device calls only one of these nodes, even while that node is cut off.
+  // The nodes are assigned to the users round-robin.
+  std::vector<int> single_nodes;
+  std::size_t padding_bytes = 0;  // Added to each message body.
+};
+
+class Crowd {
+ public:
+  Crowd(const Cluster& cluster, CrowdOptions options);
+  ~Crowd();  // Calls finish().
+  Crowd(const Crowd&) = delete;
+  Crowd& operator=(const Crowd&) = delete;
+
+  [[nodiscard]] std::uint64_t acknowledged() const { return acknowledged_; }  // Counts only sends.
+  // Waits until `sends` further sends are acknowledged. Fails the test after two minutes.
+  void wait_for_more(std::uint64_t sends) const;
+  // Returns the longest time between two acknowledged sends since the previous call.
+  [[nodiscard]] std::chrono::milliseconds take_longest_gap();
+
+  // Lets every device complete its current operation, and stops it. All nodes that the devices call must be
+  // reachable.
+  void finish();
+  // The next three methods may be called only after finish().
+  [[nodiscard]] const std::vector<Operation>& history() const { return history_; }
+  // Describes each operation whose outcome stayed unknown, or that was refused without a log entry deciding
+  // it.
+  [[nodiscard]] const std::vector<std::string>& complaints() const { return complaints_; }
+  // Waits until `nodes` have applied the whole history, and returns all inboxes from each node's own state.
+  [[nodiscard]] std::map<int, Inboxes> inboxes_at(Cluster& cluster, const std::vector<int>& nodes) const;
+
+ private:
+  class Device;
+  void acknowledge();
+
+  const CrowdOptions options_;
+  std::vector<std::string> tokens_;  // Indexed by user number.
+  std::atomic<Text> next_text_{1};
+  std::atomic<std::uint64_t> acknowledged_{0};
+  std::mutex mutex_;  // Guards the next two fields.
+  std::chrono::steady_clock::time_point last_acknowledged_;
+  std::chrono::steady_clock::duration longest_gap_{0};
+  std::vector<std::unique_ptr<Device>> devices_;
+  std::vector<Operation> history_;
+  std::vector<std::string> complaints_;
+};
+
+}  // namespace parley::testing
